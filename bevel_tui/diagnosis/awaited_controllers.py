@@ -12,6 +12,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from bevel_tui.diagnosis.autoscaling import ANSWERING, waits_for_node
+from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.failed_connections import FailedLookup, read_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
     age,
     condition,
@@ -108,10 +110,6 @@ _DOMAIN = re.compile(r"(?:\w+://)?[\w.-]+?(?P<domain>\.[\w-]+\.[a-z]+)[:/]")
 _UNTRUSTED_WEBHOOK = re.compile(r"webhook\.cert-manager\.io.*signed by unknown authority")
 #: words in the errors with which cert-manager fails to store a certificate. They may lack its name
 _STORING_ERROR = "Secret"
-#: getaddrinfo(3)
-_NO_NAME_SERVER = re.compile(r"Temporary failure in name resolution|\bEAI_AGAIN\b")
-#: Java and Node.js, with the name
-_FAILED_LOOKUP = re.compile(r"(?:UnknownHostException:|\bEAI_AGAIN) (?P<host>[\w-]+\.[\w.-]*\w)")
 #: a connection that was not made, in the message of any failing container
 _NOT_CONNECTED = re.compile(r"connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host", re.IGNORECASE)
 #: client-go: a program does not receive the changes of Services and their endpoints
@@ -218,8 +216,8 @@ def _find_waits_behind(snapshot: ClusterSnapshot, findings: tuple[Finding, ...])
             yield from (Wait(_finding_key(finding), "names", subject=host) for host in names)
         elif finding.code == "LEDGER-PEERS" and (address := _DOMAIN.match(finding.cause)):
             yield Wait(_finding_key(finding), "names", subject=address["domain"])  # a node may not log failed lookups
-        elif failed_lookup := _FAILED_LOOKUP.search(finding.cause):
-            yield Wait(_finding_key(finding), "names", subject=failed_lookup["host"])
+        elif (lookup := find_failed_lookup(finding)) and lookup.host:
+            yield Wait(_finding_key(finding), "names", subject=lookup.host)
         elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.cause:
             yield Wait(_finding_key(finding), "cloud")
         elif finding.code in _NETWORKS:
@@ -234,6 +232,12 @@ def _find_waits_behind(snapshot: ClusterSnapshot, findings: tuple[Finding, ...])
         if not services:  # external-dns also reads the hosts of routes
             domains = (finding for finding in findings if finding.kind == "Domain")
             yield from (Wait(_finding_key(domain), "records") for domain in domains)
+
+
+def find_failed_lookup(finding: Finding) -> FailedLookup | None:
+    """Return the query to the cluster's DNS that has failed. Nodes resolve the names of registries and volumes themselves."""
+    is_in_container = finding.kind in {"Job", "Pod"} and BY_CODE[finding.code].group not in {"images", "storage"}
+    return read_failed_lookup(finding.cause) if is_in_container else None
 
 
 def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
@@ -278,7 +282,8 @@ def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Itera
     if pod is None or finding.severity == "info":
         return
     is_unanswered = finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence))
-    if is_unanswered or _NO_NAME_SERVER.search(finding.cause) or _NOT_CONNECTED.search(finding.cause):
+    lookup = find_failed_lookup(finding)
+    if is_unanswered or (lookup and lookup.is_unanswered) or _NOT_CONNECTED.search(finding.cause):
         yield Wait(_key("Pod", pod), "traffic", subject=_NO_UPDATES)
     if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
         for kind, mounted_name in mounted_objects(pod):

@@ -10,7 +10,16 @@ from typing import Any
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.general_remedies import UNCORDON, UNKNOWN_NODE, find_remedy
 from bevel_tui.diagnosis.kubernetes_messages import core_message, explain
-from bevel_tui.diagnosis.object_fields import age, condition, has_ready_condition, labels, name, namespace, status
+from bevel_tui.diagnosis.object_fields import (
+    age,
+    condition,
+    has_ready_condition,
+    is_name_server,
+    labels,
+    name,
+    namespace,
+    status,
+)
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.snapshot import ClusterSnapshot, Object
 
@@ -302,9 +311,7 @@ def ready_addresses(snapshot: ClusterSnapshot, where: str, called: str) -> int:
 
 def name_service(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CLUSTER-DNS for Deployments in kube-system with the label k8s-app=kube-dns and no available pod."""
-    for deployment in snapshot.of("Deployment"):
-        if namespace(deployment) != "kube-system" or labels(deployment).get("k8s-app") != "kube-dns":
-            continue
+    for deployment in filter(is_name_server, snapshot.of("Deployment")):
         available = condition(deployment, "Available") or {}
         nothing = (deployment.get("spec") or {}).get("replicas") == 0  # it reports itself as available then
         down = available.get("status") == "False" and age(snapshot, available.get("lastTransitionTime")) >= _DNS

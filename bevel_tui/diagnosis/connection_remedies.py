@@ -4,22 +4,15 @@ from __future__ import annotations
 
 import re
 from difflib import get_close_matches
-from functools import lru_cache
 
 from bevel_tui.diagnosis.cluster_rules import ready_addresses
+from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import kubectl
-from bevel_tui.diagnosis.general_remedies import CONNECT_LOCALLY, LOCAL_ADDRESS, SLOW_HANDSHAKE
+from bevel_tui.diagnosis.general_remedies import CONNECT_LOCALLY
 from bevel_tui.diagnosis.object_fields import labels, name, namespace, status
 from bevel_tui.diagnosis.quoted_message import Complaint, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, Object
 
-_FAILED = re.compile(
-    r"connection (?:refused|reset|timed out|error)|i/o timeout|timed? ?out|deadline exceeded|no route to host|host is down|unreachable|ECONNREFUSED|"
-    r"ETIMEDOUT|EHOSTUNREACH|(?:failed|unable|cannot|could not) to connect|connect call failed|connection attempt",
-    re.IGNORECASE,
-)
-#: answers of an HTTP server, and errors of TLS, which need a working connection
-_ANSWERED = re.compile(r"\b(?:SSL|TLS)?\w*Handshake\w*Exception\b|\bSSLException\b|\bmalformed HTTP|\bexecution aborted|\bBGP notification|\bgoaway\b|\bunexpected peer|\bhandshake failed: tls:|\bcertificates?\b|\bx509:|\b(?:status ?(?:code)?|code)\W{1,3}[45]\d\d\b|\bHTTP[ /][\d.]* ?[45]\d\d\b|\b[45]\d\d (?:Bad|Unauth|Forb|Not|Internal|Service)", re.IGNORECASE)  # fmt: skip
 #: host and port, as in `10.0.0.1:80`, `orderer:7050`, `('10.0.0.1', 9000)`, `db/10.0.0.1:5432`, `/10.0.0.1:5432`, `node port 443`
 _ADDRESS = re.compile(
     r"(?<![\w.:/-])(?:[a-z]+://)?(?:[\w.-]*/)?(?P<host>(?:\d{1,3}\.){3}\d{1,3}|[a-z](?:[\w.-]*\w)?)(?::|', ?| port:? )(?P<port>\d{2,5})(?![\w.]*\w:|\d|\.\d|->)",
@@ -37,17 +30,6 @@ _MESH_PROXIES = frozenset({"consul-dataplane", "istio-proxy", "kuma-sidecar", "l
 _API = re.compile(
     r"https://(?P<server>\[?[\w.:-]+?\]?:\d+)/(?:apis/|api/v1(?:\?|/(?:namespaces|nodes|pods|services|endpoints|secrets|configmaps|events|persistentvolume)))"
 )
-
-
-@lru_cache(maxsize=16)  # several derivations ask about the same message
-def states_failed_connection(text: str) -> bool:
-    """Whether a message says that a connection failed before there was an answer."""
-    return _FAILED.search(text) is not None and _ANSWERED.search(text) is None and SLOW_HANDSHAKE not in text
-
-
-def states_failed_local_connection(text: str) -> bool:
-    """Whether a message says that a program in the same pod was not reached."""
-    return LOCAL_ADDRESS.search(text) is not None and states_failed_connection(text)
 
 
 def derive_mesh(complaint: Complaint) -> Remedy | None:

@@ -22,6 +22,7 @@ from bevel_tui.diagnosis.object_fields import (
     events_about,
     find_selected,
     has_ready_condition,
+    is_name_server,
     mounted_objects,
     name,
     namespace,
@@ -95,6 +96,12 @@ class Needs:
             yield from self._needs_of_ledger(thing)
         if thing.kind != "Cluster":
             yield Thing(thing.cluster, "Cluster", "", thing.cluster)
+
+    def list_name_servers(self, cluster_name: str) -> Iterator[Thing]:
+        """The Deployments of a cluster's DNS."""
+        cluster = self._clusters.get(cluster_name)
+        for deployment in filter(is_name_server, cluster.of("Deployment") if cluster is not None else ()):
+            yield Thing(cluster_name, "Deployment", "kube-system", name(deployment))
 
     # ------------------------------------------------------------ objects
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from bevel_tui.diagnosis.connection_remedies import states_failed_local_connection
+from bevel_tui.diagnosis.failed_connections import states_failed_local_connection
 from bevel_tui.diagnosis.fallback_rules import JUDGED
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.general_remedies import LOWER_FILE_LIMIT, UNKNOWN, UNKNOWN_EVENT, UNKNOWN_NODE, find_remedy

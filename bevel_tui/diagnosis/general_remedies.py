@@ -13,6 +13,7 @@ from functools import lru_cache
 from itertools import chain
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.failed_connections import LOCAL_ADDRESS, SLOW_HANDSHAKE, states_protocol_error
 from bevel_tui.diagnosis.match_error_phrases import has_inner_cause, states_problem, unify_numbers
 
 
@@ -68,8 +69,6 @@ LOWER_FILE_LIMIT = "The program reserves memory for every file that it may open.
 CHECK_FILE_OWNER = "For a claim, set securityContext.fsGroup or runAsUser in the chart's values. fsGroup has no effect on hostPath and NFS volumes: change the owner (chown) on the node or server. For a path in the image, run the container as the image's user."
 #: ENOSPC, unless it is about shared memory, which is not on a disk [write(2); shm_overview(7)]
 FULL_DISK = r"(?m:^)(?=.*(?:No space left on device|\benospc\b|disk quota exceeded))(?!.*(?:shared memory|/dev/shm)).*"
-#: TCP has connected, so routes and closed ports are not the cause [Go: net/http]
-SLOW_HANDSHAKE = "TLS handshake timeout"
 CHECK_FULL_VOLUME = "Expand the claim, and keep the pod's data. If df and df -i in the container show free space on the claim, the full file system is the node's disk, an emptyDir or /dev/shm."
 #: a role is assumed because it trusts the caller, not because of a permission alone [AWS STS]
 ASSUMED_ROLE = r"not authori[sz]ed to perform:? sts:AssumeRole"
@@ -83,7 +82,6 @@ NO_RESPONSE = r"\bdial\b|\bconnection\b|no endpoints|not found|no route|unreacha
 CONNECT = "Check that the server's address is correct, that the server is running and responding, and that firewalls and network policies allow the connection."
 #: firewalls and network policies do not apply within a node or pod
 CONNECT_LOCALLY = "The program that should be listening on this address is on the same node or in the same pod. Check that it is running, and read its log. If it runs elsewhere, set its address: localhost is often only a default."
-LOCAL_ADDRESS = re.compile(r"\b127\.\d+\.\d+\.\d+:\d|\blocalhost(?::| port )\d|\[::1\]:\d", re.IGNORECASE)
 #: instead of a remedy that would only be guessed. The second sentence says who may tell more
 NO_REMEDY = "bevel-tui knows no remedy for this message."
 SERVER_ERROR = (
@@ -540,10 +538,6 @@ _OTHER_SIDE = re.compile(r"://|\d{1,3}(?:\.\d{1,3}){3}|\w\.[a-z][\w.-]*\w(?::\d|
 _SOURCE_FILE = re.compile(r"\S+\.(?:go|java|kt|py|js|rs|erl)\b(?::\d+)*|\bline:\d+")
 #: locks, processes and queries time out too
 _NETWORK = re.compile(r"conn|dial|://|\b(?:tcp|udp|i/o|route|unreachable|ETIMEDOUT|EHOSTUNREACH)\b", re.IGNORECASE)
-#: errors after the connection was made
-_CONNECTED = re.compile(
-    r"Handshake\w*Exception|\bmalformed HTTP|\bexecution aborted|\bcertificates?\b|\bx509:", re.IGNORECASE
-)
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message
@@ -585,7 +579,7 @@ def _close_bracket(instruction: str, match: re.Match[str]) -> str:
 def _is_about_connection(text: str) -> bool:
     """Whether a message names another program to which no connection was made."""
     return bool(
-        _NETWORK.search(text) and _OTHER_SIDE.search(_SOURCE_FILE.sub("", text)) and not _CONNECTED.search(text)
+        _NETWORK.search(text) and _OTHER_SIDE.search(_SOURCE_FILE.sub("", text)) and not states_protocol_error(text)
     )
 
 

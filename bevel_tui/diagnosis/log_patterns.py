@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from bevel_tui.diagnosis.connection_remedies import states_failed_local_connection
+from bevel_tui.diagnosis.failed_connections import states_failed_local_connection
 from bevel_tui.diagnosis.failing_containers import TRIES, count_failures, ended_badly
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.general_remedies import (

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from difflib import get_close_matches
 
-from bevel_tui.diagnosis.connection_remedies import states_failed_connection
+from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.kubernetes_messages import STORED_MANIFEST
 from bevel_tui.diagnosis.object_fields import name, namespace

@@ -163,6 +163,11 @@ def has_ready_containers(pod: Object) -> bool:
     return all(entry.get("ready") for _, entry in containers(pod))
 
 
+def is_name_server(deployment: Object) -> bool:
+    """Whether a Deployment runs the cluster's DNS."""
+    return namespace(deployment) == "kube-system" and labels(deployment).get("k8s-app") == "kube-dns"
+
+
 def quote(text: object) -> str:
     """Quote a message from a cluster in one line, without control characters and with limited length."""
     line = " ".join("".join(c if c.isprintable() else " " for c in remove_escape_codes(str(text or ""))).split())

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.connection_remedies import states_failed_connection
 from bevel_tui.diagnosis.dependencies import is_address
+from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding, restoring_remedy
 from bevel_tui.diagnosis.general_remedies import KEEP_IDENTITY, NO_REMEDY, UNKNOWN, find_remedy
 from bevel_tui.diagnosis.log_lines import is_complaint, is_failure, message_of

@@ -8,12 +8,12 @@ its own is the cause.
 
 from __future__ import annotations
 
-import re
 from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.awaited_controllers import find_failed_lookup
 from bevel_tui.diagnosis.catalogue import BY_CODE, cause_layer
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.dependencies import Needs, Thing, parse_key
@@ -38,10 +38,6 @@ _OWN = {"LEDGER-GENESIS", "LEDGER-CHANNEL"}
 _ANSWERED = {"NET-ANSWER", "TLS-SERVED"}
 #: number of characters from which the last clause of a message shows that another finding repeats it
 _CLAUSE = 15
-#: a name that a container cannot resolve [curl; Go; Java; glibc; Node.js]
-_FAILED_LOOKUP = re.compile(
-    r"Could not resolve host|\blookup \S+ on |UnknownHostException|in name resolution|EAI_AGAIN"
-)
 #: deliberate changes by users, which have no cause
 BY_HAND = CODES | {"GW-CONFLICT", "JOB-SUSPENDED", "NET-POLICY", "NODE-CORDONED", "WL-ZERO"}
 
@@ -68,12 +64,8 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     needs = Needs(snapshot)
     causes: dict[str, str] = {}
     has_last_resort = any(finding.code in _LAST_RESORT for finding in unique.values())
-    stopped_dns = {finding.cluster: finding for finding in unique.values() if finding.code == "CLUSTER-DNS"}
     for finding in sorted(unique.values(), key=_rank_finding):
         cause = _find_cause(finding, findings_by_thing, needs, causes, has_last_resort=has_last_resort)
-        dns = stopped_dns.get(finding.cluster)
-        if cause is None and dns and _states_failed_lookup(finding) and not _has_cause(dns.id, finding.id, causes):
-            cause = dns
         if cause is not None:
             causes[finding.id] = cause.id
     spare = {
@@ -100,12 +92,6 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
         or not (finding.code in CODES or _is_about_system_program(snapshot, finding))
     }
     return Diagnosis(findings=tuple(order_findings(_raise_warnings(_inherit_remedies(reported_findings)))))
-
-
-def _states_failed_lookup(finding: Finding) -> bool:
-    """Whether a container needs the cluster's DNS, and is not one of its pods. Nodes resolve the names of registries."""
-    is_in_container = finding.kind in {"Job", "Pod"} and BY_CODE[finding.code].group not in {"images", "storage"}
-    return is_in_container and finding.namespace != "kube-system" and _FAILED_LOOKUP.search(finding.cause) is not None
 
 
 def _is_other_program(finding: Finding) -> bool:
@@ -272,10 +258,12 @@ def _can_explain(candidate: Finding, finding: Finding) -> bool:
 
 
 def _possible_causes(finding: Finding, here: Thing, needs: Needs) -> Iterator[Thing]:
-    """The objects that the finding blames, then the dependencies of its object."""
+    """The objects that the finding blames, the dependencies of its object, and the DNS server if a lookup has failed."""
     for blamed in finding.blames:
         yield parse_key(finding.cluster, blamed)
     yield from needs.of(here)
+    if finding.namespace != "kube-system" and find_failed_lookup(finding):  # the DNS server does not need itself
+        yield from needs.list_name_servers(finding.cluster)
 
 
 def _has_cause(start: str, goal: str, causes: dict[str, str]) -> bool:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.connection_remedies import states_failed_connection
+from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.general_remedies import (
     CHECK_FULL_VOLUME,

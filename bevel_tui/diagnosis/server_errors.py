@@ -11,7 +11,7 @@ from typing import Any
 
 from bevel_tui.diagnosis.awaited_controllers import find_program, list_program_lines
 from bevel_tui.diagnosis.cluster_rules import ready_addresses
-from bevel_tui.diagnosis.connection_remedies import states_failed_connection
+from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.general_remedies import INSTRUCTION, NO_REMEDY, is_unexplained
 from bevel_tui.diagnosis.kubernetes_messages import is_bare_timeout

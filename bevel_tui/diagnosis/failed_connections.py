@@ -1,0 +1,68 @@
+"""Recognize the messages of failed connections and of failed name lookups."""
+
+from __future__ import annotations
+
+import re
+from functools import lru_cache
+from typing import NamedTuple
+
+#: TCP has connected, so routes and closed ports are not the cause [Go: net/http]
+SLOW_HANDSHAKE = "TLS handshake timeout"
+LOCAL_ADDRESS = re.compile(r"\b127\.\d+\.\d+\.\d+:\d|\blocalhost(?::| port )\d|\[::1\]:\d", re.IGNORECASE)
+_FAILED = re.compile(
+    r"connection (?:refused|reset|timed out|error)|i/o timeout|timed? ?out|deadline exceeded|no route to host|host is down|unreachable|ECONNREFUSED|"
+    r"ETIMEDOUT|EHOSTUNREACH|(?:failed|unable|cannot|could not) to connect|connect call failed|connection attempt",
+    re.IGNORECASE,
+)
+#: errors of TLS and of other protocols, which need a working connection
+_PROTOCOL_ERROR = re.compile(
+    r"Handshake\w*Exception|\bSSLException\b|\bmalformed HTTP|\bexecution aborted|\bBGP notification|\bgoaway\b|"
+    r"\bunexpected peer|\bhandshake failed: tls:|\bcertificates?\b|\bx509:",
+    re.IGNORECASE,
+)
+_HTTP_ERROR = re.compile(
+    r"\b(?:status ?(?:code)?|code)\W{1,3}[45]\d\d\b|\bHTTP[ /][\d.]* ?[45]\d\d\b|"
+    r"\b[45]\d\d (?:Bad|Unauth|Forb|Not|Internal|Service)",
+    re.IGNORECASE,
+)
+#: curl; Go; Java; Node.js; glibc, whose message has no name
+_FAILED_LOOKUP = re.compile(
+    r"(?:Could not resolve host:|\blookup(?= \S+ on )|UnknownHostException:?|\bEAI_AGAIN|in name resolution)"
+    r"(?: (?P<host>[\w-]+\.[\w.-]*\w))?"
+)
+#: getaddrinfo(3)
+_NO_NAME_SERVER = re.compile(r"Temporary failure in name resolution|\bEAI_AGAIN\b")
+
+
+class FailedLookup(NamedTuple):
+    """`host` is empty unless the message has a name with a domain. `is_unanswered`: no name server has responded."""
+
+    host: str
+    is_unanswered: bool
+
+
+def read_failed_lookup(text: str) -> FailedLookup | None:
+    """Return the lookup that has failed according to a message, or None."""
+    matches = list(_FAILED_LOOKUP.finditer(text))
+    if not matches:
+        return None
+    host = next((match["host"] for match in matches if match["host"]), "")
+    return FailedLookup(host, _NO_NAME_SERVER.search(text) is not None)
+
+
+def states_protocol_error(text: str) -> bool:
+    """Whether a message has an error that only occurs after a connection was made."""
+    return _PROTOCOL_ERROR.search(text) is not None
+
+
+@lru_cache(maxsize=16)  # several derivations ask about the same message
+def states_failed_connection(text: str) -> bool:
+    """Whether a message says that a connection failed before there was an answer."""
+    if not _FAILED.search(text):
+        return False
+    return not (states_protocol_error(text) or _HTTP_ERROR.search(text) or SLOW_HANDSHAKE in text)
+
+
+def states_failed_local_connection(text: str) -> bool:
+    """Whether a message says that a program in the same pod was not reached."""
+    return LOCAL_ADDRESS.search(text) is not None and states_failed_connection(text)
