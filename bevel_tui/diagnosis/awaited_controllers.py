@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from bevel_tui.diagnosis.autoscaling import ANSWERING, waits_for_node
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.check_outcomes import is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.failed_connections import FailedLookup, read_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
     age,
@@ -22,10 +23,12 @@ from bevel_tui.diagnosis.object_fields import (
     has_ended,
     has_ready_condition,
     labels,
+    match_labels,
     mounted_objects,
     name,
     namespace,
     owner_of,
+    selects,
     status,
 )
 from bevel_tui.records.external_dns_annotations import announced
@@ -63,10 +66,13 @@ ROLES: dict[str, Role] = {
     "names": _role("the cluster's DNS", r"coredns|kube-dns"),
     "network": _role("network plugin", _NETWORK_PLUGINS),
     "traffic": _role("network plugin or kube-proxy", rf"{_NETWORK_PLUGINS}|kube-proxy|node-local-dns"),
+    "control": _role("{program}", r"kube-(?:apiserver|controller-manager|scheduler)"),
     "mounts": _role("storage driver {program}", r"csi|longhorn"),
 }  # fmt: skip
 #: roles of DaemonSets whose pod only explains a problem on its node. Their logs always have errors, so only lines with a subject count
 NODE_AGENTS = frozenset({"mounts", "traffic"})
+#: the role of the control plane's static pods, which have no workload. Their label `component` names the program
+CONTROL_PLANE = "control"
 #: parts of names that do not distinguish programs
 _GENERIC = re.compile(
     r"admission|aws|class|cloud|cncf|com|controller|csi|default|dev|driver|ingress|io|kubernetes|k8s|net|org|plugin|provisioner|"
@@ -102,8 +108,6 @@ _EXTERNAL = re.compile(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]")
 _SERVER_FAILURE = re.compile(r"server misbehaving|(?:read|write) udp ")
 #: connections whose packets are lost, and the codes of findings that quote them
 _NO_ANSWER = re.compile(r"i/o timeout|timed out|no route to host|network is unreachable", re.IGNORECASE)
-#: summaries of checks that no gateway has answered [`reachability.protocols.streams`]
-_UNANSWERED_CHECK = re.compile(r"\bno (?:answer|response)\b|within [\d.]+ s\b|refuse|unreachable|\bclosed\b|\breset\b")
 #: the last two labels in the address with which the finding of a check begins. The names of its peers mostly end with them
 _DOMAIN = re.compile(r"(?:\w+://)?[\w.-]+?(?P<domain>\.[\w-]+\.[a-z]+)[:/]")
 #: cainjector writes the caBundle for this webhook
@@ -112,8 +116,12 @@ _UNTRUSTED_WEBHOOK = re.compile(r"webhook\.cert-manager\.io.*signed by unknown a
 _STORING_ERROR = "Secret"
 #: a connection that was not made, in the message of any failing container
 _NOT_CONNECTED = re.compile(r"connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host", re.IGNORECASE)
-#: client-go: a program does not receive the changes of Services and their endpoints
-_NO_UPDATES = "failed to list"
+#: client-go: a program does not receive the changes of objects, or cannot become the leader
+_NO_UPDATES, _NO_LEASE = "failed to list", "resource lock"
+#: errors that keep a node's agent from forwarding traffic. kube-proxy applies all of its rules at once, or none
+_STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed")
+#: the kubelet does not get a Secret or ConfigMap from the API server
+_UNSYNCED = re.compile(r"failed to sync (?:secret|configmap) cache")
 _CONNECTIONS = frozenset({"POD-CONNECT", "POD-RESOLVE", "VLT-NET"})
 #: errors of volumes in which a CSI driver is involved
 _DRIVER_CALL = re.compile(r"rpc error|\bcsi|NodeID|timed out", re.IGNORECASE)
@@ -140,6 +148,8 @@ def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterat
             yield Wait(_key("Pod", pod), "gate", str(gate.get("name")))
         if spec.get("schedulerName") not in _DEFAULT_SCHEDULER:
             yield Wait(_key("Pod", pod), "scheduler", str(spec["schedulerName"]))
+        elif not refusal:
+            yield from _wait_for_leader(_key("Pod", pod), "kube-scheduler")
     for claim in snapshot.of("PersistentVolumeClaim"):
         if status(claim).get("phase") == "Pending" and _is_old(snapshot, claim):
             for event in reversed(events_about(snapshot, claim, "PersistentVolumeClaim")):
@@ -151,8 +161,25 @@ def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterat
         has_address = (status(service).get("loadBalancer") or {}).get("ingress")
         if spec.get("type") == "LoadBalancer" and not has_address and _is_old(snapshot, service):
             yield Wait(_key("Service", service), "balancer", str(spec.get("loadBalancerClass") or ""))
+    for kind in ("StatefulSet", "Deployment"):
+        for workload in snapshot.of(kind):
+            if _has_no_pods(snapshot, workload):
+                yield from _wait_for_leader(_key(kind, workload), "kube-controller-manager")
     yield from _find_waits_behind(snapshot, tuple(findings))
     yield from _find_unserved_objects(snapshot)
+
+
+def _wait_for_leader(key: str, component: str) -> Iterator[Wait]:
+    """Yield the waits for a part of the control plane, which is ready even if it has no access to the API server."""
+    yield from (Wait(key, CONTROL_PLANE, component, subject) for subject in (_NO_UPDATES, _NO_LEASE))
+
+
+def _has_no_pods(snapshot: ClusterSnapshot, workload: Object) -> bool:
+    """Whether a workload of a network should have pods by now, and has none."""
+    if (workload.get("spec") or {}).get("replicas") == 0 or not snapshot.covers(namespace(workload)):
+        return False
+    pods = find_selected(snapshot, "Pod", namespace(workload), match_labels(workload))
+    return not pods and _is_old(snapshot, workload)
 
 
 def _is_held(pod_spec: Mapping[str, Any]) -> bool:
@@ -270,10 +297,19 @@ def has_balancer_address(service: Object) -> bool:
     return is_balancer and bool((status(service).get("loadBalancer") or {}).get("ingress"))
 
 
-def is_unreached_address(finding: Finding) -> bool:
-    """Whether a check has failed without an answer from the gateway, so that its load balancer may be the cause."""
-    is_unanswered = finding.code in {"NET-ANSWER", "TLS-SERVED"} and bool(_UNANSWERED_CHECK.search(finding.cause))
-    return finding.kind == "Host" and (finding.code == "NET-CLOSED" or is_unanswered)
+def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:
+    """Yield the waits of the pods behind addresses and ledgers for the agents on their nodes, if traffic does not arrive."""
+    if any(map(_lacks_traffic, findings)):
+        for pod in suspects:
+            yield from _wait_for_traffic(pod)
+
+
+def _lacks_traffic(finding: Finding) -> bool:
+    return finding.code == "LEDGER-PEERS" or is_unreached_address(finding) or is_unreached_backend(finding)
+
+
+def _wait_for_traffic(pod: Object) -> Iterator[Wait]:
+    yield from (Wait(_key("Pod", pod), "traffic", subject=subject) for subject in (*_STALE_RULES, _NO_LEASE))
 
 
 def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Iterator[Wait]:
@@ -284,7 +320,9 @@ def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Itera
     is_unanswered = finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence))
     lookup = find_failed_lookup(finding)
     if is_unanswered or (lookup and lookup.is_unanswered) or _NOT_CONNECTED.search(finding.cause):
-        yield Wait(_key("Pod", pod), "traffic", subject=_NO_UPDATES)
+        yield from _wait_for_traffic(pod)
+    if finding.code == "MOUNT-FAIL" and _UNSYNCED.search(finding.cause):
+        yield Wait(_key("Pod", pod), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
     if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
         for kind, mounted_name in mounted_objects(pod):
             claim_spec = (snapshot.find(kind, namespace(pod), mounted_name) or {}).get("spec") or {}
@@ -320,10 +358,12 @@ def _finding_key(finding: Finding) -> str:
 def choose_programs(workloads: Mapping[str, Object], wait: Wait) -> tuple[str, ...]:
     """Return the keys of the workloads that can act, from whole objects by key. They have the role, and most of the parts of the
     requested name."""
+    if wait.role == CONTROL_PLANE:
+        return tuple(key for key, pod in workloads.items() if key.startswith("Pod/") and labels(pod).get("component") == wait.program)  # fmt: skip
     parts = {part for part in re.split(r"[^a-z0-9]+", wait.program.lower()) if part and not _GENERIC.fullmatch(part)}
     scores: dict[str, int] = {}
     for key, workload in workloads.items():
-        if wait.role in NODE_AGENTS and not key.startswith("DaemonSet/"):
+        if key.startswith("Pod/") or (wait.role in NODE_AGENTS and not key.startswith("DaemonSet/")):
             continue
         text = _describe_workload(workload)
         if wait.program and wait.program.lower() in text:
@@ -344,6 +384,14 @@ def _describe_workload(workload: Object) -> str:
     for container in pod.get("containers") or ():
         words += [str(container.get("image") or ""), *map(str, container.get("args") or ())]
     return " ".join(words).lower()
+
+
+def is_pod_of(pod: Object, workload: Object) -> bool:
+    """Whether a pod runs a program. A static pod is its own workload."""
+    if namespace(pod) != namespace(workload):
+        return False
+    selector = match_labels(workload)
+    return selects(selector, labels(pod)) if selector else name(pod) == name(workload)
 
 
 def build_actor(role: str, program: str, waiting: Iterable[str], workloads: Iterable[str]) -> dict[str, Any]:
@@ -413,4 +461,4 @@ def _is_ready(snapshot: ClusterSnapshot, key: str) -> bool:
     workload = snapshot.find(kind, workload_namespace, workload_name) or {}
     available = condition(workload, "Available") or {}
     ready = status(workload).get("readyReplicas") or status(workload).get("numberReady")
-    return bool(ready) or available.get("status") == "True"
+    return bool(ready) or has_ready_condition(workload) or available.get("status") == "True"

@@ -157,8 +157,8 @@ def _describe_service(complaint: Complaint, service: Object, host: str, port: in
             f"for this name on port {port}, and that the client's TLS options match those of the server."
         )
     return Remedy(
-        f"Service {place}/{service_name} has ready pods. Check whether network policies allow the connection, and whether the pods "
-        "listen on the Service's targetPort. Their logs show rejected connections, for example because of TLS.",
+        f"Service {place}/{service_name} has ready pods. Check whether network policies and firewalls between the nodes allow the "
+        "connection, and whether the pods listen on the Service's targetPort. Their logs show rejected connections, for example because of TLS.",
         kubectl(place, "get networkpolicies,pods"),
     )
 

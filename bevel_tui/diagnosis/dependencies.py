@@ -43,6 +43,8 @@ ISSUERS = ("Issuer", "ClusterIssuer")
 WORKLOADS = ("Job", "StatefulSet", "Deployment", "DaemonSet", "ReplicaSet")
 #: the field of Karpenter's entries about a pod
 _ABOUT_ONE_POD = re.compile(r'"pod": ?["{]', re.IGNORECASE)
+#: external-provisioner: getSnapshotSource
+_DATA_SOURCE = re.compile(r"DataSource Type (?P<kind>\w+) by Name (?P<name>[\w.-]+)")
 
 
 class Thing(NamedTuple):
@@ -96,6 +98,11 @@ class Needs:
             yield from self._needs_of_ledger(thing)
         if thing.kind != "Cluster":
             yield Thing(thing.cluster, "Cluster", "", thing.cluster)
+
+    def list_data_sources(self, cluster_name: str, place: str | None, messages: Iterable[str]) -> Iterator[Thing]:
+        """The snapshots from which a storage driver cannot restore a volume, according to its messages."""
+        for match in filter(None, map(_DATA_SOURCE.search, messages)):
+            yield Thing(cluster_name, match["kind"], place or "", match["name"])
 
     def list_name_servers(self, cluster_name: str) -> Iterator[Thing]:
         """The Deployments of a cluster's DNS."""
@@ -432,11 +439,12 @@ class Needs:
                         yield from self._step(network, step)
 
     def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[Thing]:
-        """The Ingresses with this host."""
+        """The Ingresses and Mappings with this host."""
         cluster = self._clusters.get(endpoint.cluster)
-        for route in cluster.of("Ingress") if cluster is not None else ():
-            if endpoint.host in list_route_hosts(route, "Ingress"):
-                yield Thing(endpoint.cluster, "Ingress", namespace(route) or "", name(route))
+        for kind in ("Ingress", "Mapping", "TCPMapping"):
+            for route in cluster.of(kind) if cluster is not None else ():
+                if endpoint.host in list_route_hosts(route, kind):
+                    yield Thing(endpoint.cluster, kind, namespace(route) or "", name(route))
 
     def _needs_of_domain(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
         """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
@@ -523,4 +531,6 @@ def backend_services(route: Object, kind: str) -> Iterable[str]:
     parts = host.partition(":")[0].split(".")
     if not parts[0]:
         return (f"{here}/",) if target else ()
+    if len(parts) > 2 and parts[2] != "svc":  # a host or address outside the cluster
+        return ()
     return (f"{parts[1] if len(parts) > 1 else here}/{parts[0]}",)

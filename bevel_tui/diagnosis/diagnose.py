@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.diagnosis.circumstances import add_circumstances
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.not_yet_created import find_pending_objects
 from bevel_tui.diagnosis.remedies_from_objects import derive_remedies
@@ -29,6 +30,7 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
         if key not in cluster.memo:
             rule_findings = (*apply_rules(cluster, waits), *report_unnamed_problems(cluster, waits))
             cluster_findings = add_server_errors(cluster, derive_remedies(cluster, rule_findings))
+            cluster_findings = add_circumstances(cluster, cluster_findings)
             context = cluster.context or cluster.cluster
             cluster.memo[key] = tuple(_insert_context(finding, context) for finding in cluster_findings)
         all_findings += cluster.memo[key]

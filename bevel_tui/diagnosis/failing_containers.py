@@ -51,11 +51,12 @@ _REFUSED_PROBE = re.compile(r"dial tcp (?!127\.)\S+:(?P<port>\d+): connect: conn
 _HARMLESS = frozenset({"DNSConfigForming", "FailedToRetrieveImagePullSecret", "ProbeWarning", *_FAILED_STOPS})
 #: programs that reserve memory for every file that they may open, and the seconds within which they do so
 _SIZED_BY_FILES, _STARTING = re.compile(r"haproxy|couchdb|mysql|rabbitmq"), 30.0
+_KILLED = 137
 #: exit codes of programs that could not write a last message: 128 plus the number of a signal [signal(7)]
 _SIGNALS = {
     132: "the processor does not support one of its instructions (SIGILL)",
     135: "it could not access a file that is mapped into its memory (SIGBUS)",
-    137: "it was killed (SIGKILL)",
+    _KILLED: "it was killed (SIGKILL)",
     139: "it crashed with a segmentation fault (SIGSEGV)",
 }
 
@@ -79,7 +80,7 @@ def _container_finding(
     snapshot: ClusterSnapshot, pending: Pending, pod: Object, container: str, entry: Mapping[str, Any], *, init: bool
 ) -> Finding | None:
     state = waiting_state(entry)
-    ended = (entry.get("state") or {}).get("terminated") or (entry.get("lastState") or {}).get("terminated") or {}
+    ended = _find_last_end(entry)
     pod_namespace, pod_name = namespace(pod), name(pod)
     logs = kubectl(pod_namespace, f"logs {pod_name} -c {container} --previous")
     restarts = int(entry.get("restartCount") or 0)
@@ -113,7 +114,7 @@ def _container_finding(
     remedy = find_remedy(last_error) or UNKNOWN
     if ended.get("exitCode") in _SIGNALS and not any(map(is_error, last)):
         last_error = f"{_SIGNALS[ended['exitCode']]}." + (f" Its log ends with: {last_error}" if last_error else "")
-    warning = _find_unusual_warning(snapshot, pod)
+    warning = find_unusual_warning(snapshot, pod)
     if warning and not any(map(is_error, last)):
         last_error = f"{warning.rstrip('.')}." + (f" Its log ends with: {last_error}" if last_error else "")
         remedy = find_remedy(warning) or remedy
@@ -154,7 +155,7 @@ def _report_memory_kill(
     )  # fmt: skip
 
 
-def _find_unusual_warning(snapshot: ClusterSnapshot, pod: Object) -> str:
+def find_unusual_warning(snapshot: ClusterSnapshot, pod: Object) -> str:
     """The newest warning about a pod that no rule evaluates, with its reason. Empty if there is none."""
     for event in _recent_events(snapshot, pod):
         if event.get("type") == "Warning" and event.get("reason") not in JUDGED | _HARMLESS:
@@ -165,8 +166,18 @@ def _find_unusual_warning(snapshot: ClusterSnapshot, pod: Object) -> str:
 def ended_badly(entry: Mapping[str, Any]) -> bool:
     """Whether a container's last run failed. This includes containers in CrashLoopBackOff with any exit code, because
     Besu ends with 0 when its disk is full."""
-    ended = (entry.get("state") or {}).get("terminated") or (entry.get("lastState") or {}).get("terminated") or {}
+    ended = _find_last_end(entry)
     return bool(ended.get("exitCode")) or (bool(ended) and waiting_state(entry).get("reason") == "CrashLoopBackOff")
+
+
+def was_killed(pod: Object) -> bool:
+    """Whether the last run of one of a pod's containers has ended with SIGKILL."""
+    return any(_find_last_end(entry).get("exitCode") == _KILLED for _, entry in containers(pod))
+
+
+def _find_last_end(entry: Mapping[str, Any]) -> Mapping[str, Any]:
+    """The state with which a container's last run has ended. Empty if none has."""
+    return (entry.get("state") or {}).get("terminated") or (entry.get("lastState") or {}).get("terminated") or {}
 
 
 def count_failures(entry: Mapping[str, Any]) -> int:

@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.object_fields import (
     age,
     condition,
     containers,
+    count_occurrences,
     events_about,
     has_ended,
     last_seen,
@@ -132,7 +133,7 @@ def _recent_warning(snapshot: ClusterSnapshot, obj: Object, kind: str) -> Object
 
 def _is_lasting_problem(snapshot: ClusterSnapshot, kind: str, obj: Object, event: Object) -> bool:
     """Whether a warning describes a problem that has lasted or was repeated."""
-    often = int((event.get("series") or {}).get("count") or event.get("count") or 1) >= _OFTEN
+    often = count_occurrences(event) >= _OFTEN
     broken = _seconds_broken(snapshot, kind, obj)
     if broken < 0:
         return False
@@ -211,6 +212,7 @@ def _report_related_objects(snapshot: ClusterSnapshot) -> Iterator[Finding]:
             if entry.get("status") == "True" or status(obj).get("state") in {"valid", "ready"}:
                 continue
             message = status(obj).get("reason") or entry.get("message")
+            message = (condition(obj, "Denied") or {}).get("message") or message
             if _ISSUING.match(str(message)) and (warning := _recent_warning(snapshot, obj, kind)):
                 message = warning.get("message")
             if message:
@@ -285,7 +287,7 @@ def report_pod_states(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[F
                 command="-n {ns} describe pod {pod}",
             )  # fmt: skip
             yield make_finding(
-                explanation.code, snapshot, "Pod", pod, f"The containers in pod {pod_name} are ready, but the pod is not: {explanation.cause}.",
+                explanation.code, snapshot, "Pod", pod, f"The containers in pod {pod_name} are ready, but the pod is not: {explanation.cause}.{_quote_gates(pod)}",
                 explanation.remedy, command=explanation.command, evidence=(f"{ready.get('reason')}: {ready['message']}",),
             )  # fmt: skip
             continue
@@ -299,3 +301,13 @@ def report_pod_states(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[F
                 find_remedy(reported_message) or UNKNOWN_EVENT, command=describe, evidence=(f"{state.get('reason')}: {reported_message}",),
             )  # fmt: skip
             break
+
+
+def _quote_gates(pod: Object) -> str:
+    """The sentences with which controllers explain the readiness gates that they have not opened."""
+    gates = (entry for entry in status(pod).get("conditions") or () if "/" in str(entry.get("type")))
+    return "".join(
+        f" Its controller reports: {core_message(gate['message'])}."
+        for gate in gates
+        if gate.get("status") != "True" and gate.get("message")
+    )

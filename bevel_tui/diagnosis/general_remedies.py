@@ -180,7 +180,8 @@ KINDS: tuple[ErrorKind, ...] = (
     _k(r"(?:\bapk\b|/var/lib/(?:apt|dpkg)/).*permission denied", "Only root can install packages. Use an image that already contains them, or run the container as root."),
     _k(r"\bchown\b.*\boperation not permitted", "Run the container as the owner of these files (securityContext.runAsUser). As root, it needs the CHOWN capability. For an NFS volume, change the owner on the server, or allow root in the export (no_root_squash). SMB shares and object stores do not support chown: set uid and gid in their mountOptions."),
     _k(r"(?<!-name )\blost\+found\b", "The root of the volume contains the folder lost+found. Put the program's data in a subfolder (subPath). Move any existing data there first."),
-    _k(r"/serviceaccount/\w+: no such file", "The pod has no ServiceAccount token. Set automountServiceAccountToken: true."),
+    # kubectl uses this address if it has neither a token nor a kubeconfig
+    _k(r"/serviceaccount/\w+: no such file|\bhttp://localhost:8080/apis?\b(?:/v1/namespaces/|\?timeout)|\bconnection to the server localhost:8080 was refused", "The pod has no ServiceAccount token. Set automountServiceAccountToken: true in the pod or its ServiceAccount."),
     _k(r"\bannotations: Too long", "kubectl apply copies the whole object into an annotation. Use kubectl create, or kubectl apply --server-side."),
     # CSI specification: ABORTED; containerd: internal/registrar
     _k(r"\boperation with the given volume \w+ \S+ already exists|\bfailed to reserve sandbox name", "An earlier attempt has not finished. The log of the storage driver or container runtime on the node shows the first error. Check the node's load and its connection to the storage."),

@@ -9,6 +9,8 @@ from collections.abc import Collection, Iterable, Sequence
 from functools import lru_cache
 from itertools import takewhile
 
+from bevel_tui.diagnosis.access_logs import FAILED_REQUEST
+
 #: maximum number of lines that a finding quotes from one log
 QUOTED = 5
 #: numbers of lines that are read and kept from the log of a failed container
@@ -38,8 +40,8 @@ _ANOTHER = re.compile(
 #: lines of a stack trace (Java, Go, Node.js, Python, Rust), and traced commands of a shell that only print the next line
 _FRAME = re.compile(
     r"\s*(?:raise [\w.]+(?:\(|$)|throw .*;$|.*\bnew \w*Error\(.*;$|/\S+\.[cm]?js:\d+$|\++ (?:echo|printf) |triggerUncaughtException\(|node:internal/|at [\w$.<>/@`]+(?:\[\w+\])?\s*\(|at (?:async )?\S+[:(]\d|at [^()]{1,80} \([\w@./:-]+:\d+:\d+\)(?: \{)?$|\.{3} \d+ (?:more|common frames)|Suppressed: |(?:qemu: )?uncaught target signal|File \"[^\"]+\", line \d+|"
-    r"PC=0x|runtime: (?:g \d+: )?unknown pc|stack: frame=|0x[0-9a-f]+: +0x|\w{2,6} +0x[0-9a-f]+$|\[signal SIGSEGV|runtime stack:$|\S+\.go:\d+(?: \+0x\w+)?(?: [fsp][pc]=0x\w+)*$|\d+: (?:std|core|tokio|alloc)::|[\w./*()-]+\((?:[{]*0x[0-9a-f, x.{}?]*|\.{3})\)$|"
-    r"[\w./*()-]+\.\w+\(\)$|goroutine \d+ \[.*\]:$|created by \S+\.\w+(?: in goroutine \d+)?$)"
+    r"PC=0x|runtime: (?:g \d+: )?unknown pc|stack: frame=|0x[0-9a-f]+: +0x|\w{2,6} +0x[0-9a-f]+$|\[signal SIGSEGV|runtime stack:$|\S+\.go:\d+\)?(?: \+0x\w+)?(?: [fsp][pc]=0x\w+)*$|\d+: (?:std|core|tokio|alloc)::|[\w./*()-]+\((?:[{]*0x[0-9a-f, x.{}?]*|\.{3})\)$|"
+    r"(?:github\.com|golang\.org)/[\w./@-]+\.[\w.()*]+$|[\w./*()-]+\.\w+\(\)$|goroutine \d+ \[.*\]:$|created by \S+\.\w+(?: in goroutine \d+)?$)"
 )
 #: errors of a runtime that do not say what the program was doing
 _DEFECT = re.compile(
@@ -189,7 +191,7 @@ def line_level(line: str) -> int:
 
 #: failures in entries without a level, as Substrate writes them
 _FAILURE = re.compile(
-    r"\b(?:unable to|failed(?= to|:| from)|failure|cannot|can't|could not|couldn't|invalid|rejected|denied|mismatch|took too long|equivocation|unrecogni[sz]ed|unknown protocol|does not look like|insufficient)\b|💔",
+    r"\b(?:unable to|failed(?= to|:| from)|failure|cannot|can't|could not|couldn't|invalid|rejected|denied|mismatch|took too long|equivocation|unrecogni[sz]ed|unknown protocol|does not look like|insufficient|discarding|skipping record|desired change: delete)\b|💔",
     re.IGNORECASE,
 )
 
@@ -210,7 +212,7 @@ def split_count(line: str) -> tuple[str, int]:
 
 def is_failure(line: str) -> bool:
     """Whether a line of any level says that something has failed or was refused."""
-    return _FAILURE.search(line) is not None
+    return _FAILURE.search(line) is not None or FAILED_REQUEST.search(line) is not None
 
 
 def is_complaint(line: str) -> bool:
@@ -222,7 +224,8 @@ def is_complaint(line: str) -> bool:
 
 #: connection tests of load balancers and kubelets, which end without a word
 _PROBE = re.compile(
-    r"handshake.*\bEOF\b|connection reset by peer|closed network connection|context canceled", re.IGNORECASE
+    r"handshake.*\bEOF\b|connection reset by peer(?!.* upstream)|closed network connection|context canceled",
+    re.IGNORECASE,
 )
 
 
@@ -503,9 +506,9 @@ _HEADERS = re.compile(
     r"|\[[\d :.-]+\]\[\d+\]\[\w+\]\[\w+\] \[\S+:\d+\] "
     r"|\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z|[+-]\d\d:?\d\d)? +(?:UTC \[\d+\] )?(?:[CEWI] \| )?"
 )
-#: identifiers that Corda and Karpenter add to a message. They would displace it in a quotation
+#: identifiers that client-go, Corda and Karpenter add to a message. They would displace it in a quotation
 _CONTEXT = re.compile(
-    r" \[errorCode=[^\]]*\]| \{(?:fiber-id|flow-id|actor_id|invocation_id)=[^{}]*\}| \{\}$|\t\{\"commit\": (?!.*\"error\": ).*\}$"
+    r"Event\(v1\.ObjectReference\{[^{}]*\}\): | \[errorCode=[^\]]*\]| \{(?:fiber-id|flow-id|actor_id|invocation_id)=[^{}]*\}| \{\}$|\t\{\"commit\": (?!.*\"error\": ).*\}$"
 )
 
 

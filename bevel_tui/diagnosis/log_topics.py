@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.awaited_controllers import ACTOR, NODE_AGENTS, PROGRAMS, Wait
+from bevel_tui.diagnosis.awaited_controllers import ACTOR, NODE_AGENTS, PROGRAMS, Wait, is_pod_of
 from bevel_tui.diagnosis.log_lines import is_complaint, select_complaints, select_last_events
-from bevel_tui.diagnosis.object_fields import has_ready_containers, labels, match_labels, name, namespace, selects
+from bevel_tui.diagnosis.object_fields import has_ready_containers, name, namespace
 from bevel_tui.records.snapshot import Object
 
 
@@ -23,7 +23,9 @@ class Topic(NamedTuple):
 
 def find_topics(waits: Sequence[Wait], programs: Mapping[str, Sequence[Object]]) -> dict[str, Topic]:
     """The topic for each ready pod (``namespace/name``) in the objects of programs, which are by kind."""
-    workloads = {f"{kind}/{namespace(obj)}/{name(obj)}": obj for kind in PROGRAMS for obj in programs.get(kind, ())}
+    workloads = {
+        f"{kind}/{namespace(obj)}/{name(obj)}": obj for kind in (*PROGRAMS, "Pod") for obj in programs.get(kind, ())
+    }
     waits_by_pod: dict[str, list[Wait]] = {}
     for actor in programs.get(ACTOR, ()):
         own_waits = [
@@ -31,8 +33,7 @@ def find_topics(waits: Sequence[Wait], programs: Mapping[str, Sequence[Object]])
         ]
         for workload in (workloads[key] for key in actor["status"]["workloads"]):
             for pod in programs["Pod"]:
-                is_own = namespace(pod) == namespace(workload) and selects(match_labels(workload), labels(pod))
-                if is_own and has_ready_containers(pod):
+                if is_pod_of(pod, workload) and has_ready_containers(pod):
                     waits_by_pod.setdefault(f"{namespace(pod)}/{name(pod)}", []).extend(own_waits)
     return {key: _build_topic(pod_waits) for key, pod_waits in waits_by_pod.items()}
 

@@ -34,7 +34,7 @@ _PARAGRAPH = 3
 #: number of characters that a quotation has room for
 _ROOM = 500
 #: a path, or a name with several parts
-_LONG_NAME = re.compile(r"[a-z][\w-]+(?:[./][\w-]+){2,}")
+_LONG_NAME = re.compile(r"[a-z][\w-]+(?:[./_][\w-]+?){2,}\b")
 #: number of characters up to which a message says no more than its known meaning
 _DETAILS = 45
 #: number of characters below which the innermost cause of an exception needs the exception around it
@@ -104,8 +104,10 @@ def _list_context(entries: list[str], error: str) -> list[str]:
         return above  # it has the name of the request
     if not above or not _is_troubled(above[0]):
         return []
-    is_related = line_level(above[0]) == WARNING and any(
-        name in message for name in _LONG_NAME.findall(message_of(above[0]))
+    warning = message_of(above[0])
+    is_related = line_level(above[0]) == WARNING and (
+        any(name in message for name in _LONG_NAME.findall(warning))
+        or any(name in warning for name in _LONG_NAME.findall(message))
     )
     return above if is_related or _is_vague(message) else []
 

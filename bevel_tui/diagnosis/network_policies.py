@@ -3,16 +3,26 @@ a pod are combined, and a connection is allowed if one of them allows it [Kubern
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.object_fields import find_selected, labels, name, namespace, selects, status
+from bevel_tui.diagnosis.object_fields import (
+    find_selected,
+    has_ready_condition,
+    labels,
+    name,
+    namespace,
+    selects,
+    status,
+)
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Object
 
 #: the default p2p ports of Besu, GoQuorum and Substrate, and their names in Bevel's charts
 _PEER_PORTS, _PEER_PORT_NAMES = (30303, 30333), ("rlpx", "pc-p2p", "p2p")
+#: label that the API server gives to every namespace
+_NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -68,21 +78,27 @@ def policies_blocking_dns(snapshot: ClusterSnapshot, pod: Object) -> Iterator[st
         yield from map(name, holding)
 
 
-def find_blocking_policies(snapshot: ClusterSnapshot, source: str, components: Iterable[str]) -> Iterator[str]:
-    """The policies (``namespace/name``) that together keep the pods of namespace `source` from all `components`, which are
-    Services (``name.namespace``). Empty if a component accepts their connections."""
-    source_labels = labels(snapshot.find("Namespace", None, source) or {})
-    blocking_policies: dict[str, None] = {}
-    for component in components:
-        service_name, _, service_namespace = component.partition(".")
-        service = snapshot.find("Service", service_namespace, service_name) or {}
-        selector = (service.get("spec") or {}).get("selector") or {}
-        for pod in find_selected(snapshot, "Pod", service_namespace, selector):
-            policies = _list_ingress_policies(snapshot, pod)
-            if not policies or any(_accepts_namespace(policy, source, source_labels) for policy in policies):
-                return
-            blocking_policies.update(dict.fromkeys(f"{service_namespace}/{name(policy)}" for policy in policies))
-    yield from blocking_policies
+def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, service: Object) -> Finding | None:
+    """Report NET-POLICY if the ready pods of a Service accept no connections from the gateway's namespace."""
+    source_labels = {
+        _NAMESPACE_NAME: gateway_namespace,
+        **labels(snapshot.find("Namespace", None, gateway_namespace) or {}),
+    }
+    selector = (service.get("spec") or {}).get("selector") or {}
+    pods = filter(has_ready_condition, find_selected(snapshot, "Pod", namespace(service), selector))
+    policies_by_pod = [_list_ingress_policies(snapshot, pod) for pod in pods]
+    for policies in policies_by_pod:
+        if not policies or any(_accepts_namespace(policy, gateway_namespace, source_labels) for policy in policies):
+            return None
+    if not policies_by_pod:
+        return None
+    policy = policies_by_pod[0][0]
+    return make_finding(
+        "NET-POLICY", snapshot, "NetworkPolicy", policy,
+        f"NetworkPolicy {name(policy)} blocks connections from the gateway's pods in namespace {gateway_namespace} to the pods that it selects.",
+        f"Allow connections from namespace {gateway_namespace} in this policy.",
+        command=kubectl(namespace(policy), f"get networkpolicy {name(policy)} -o yaml"),
+    )  # fmt: skip
 
 
 def report_closed_peer_port(snapshot: ClusterSnapshot, service: Object) -> Finding | None:

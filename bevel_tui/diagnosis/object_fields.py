@@ -148,6 +148,11 @@ def last_seen(event: Object) -> float | None:
     return parse_time(_event_time(event))
 
 
+def count_occurrences(event: Object) -> int:
+    """The number of times that an event has occurred."""
+    return int((event.get("series") or {}).get("count") or event.get("count") or 1)
+
+
 def _event_time(event: Object) -> object:
     series = event.get("series") or {}
     return series.get("lastObservedTime") or event.get("lastTimestamp") or event.get("eventTime")

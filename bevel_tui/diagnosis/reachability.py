@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
+from bevel_tui.diagnosis.check_outcomes import may_be_lost_behind_gateway
 from bevel_tui.diagnosis.dependencies import is_address
 from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding, restoring_remedy
 from bevel_tui.diagnosis.general_remedies import KEEP_IDENTITY, NO_REMEDY, UNKNOWN, find_remedy
 from bevel_tui.diagnosis.log_lines import is_complaint, is_failure, message_of
-from bevel_tui.diagnosis.network_policies import report_closed_peer_port
+from bevel_tui.diagnosis.network_policies import report_blocked_gateway, report_closed_peer_port
 from bevel_tui.diagnosis.not_yet_created import may_be_deployed
 from bevel_tui.diagnosis.object_fields import containers, find_selected, quote
 from bevel_tui.platforms.registry import PLATFORMS
@@ -106,16 +107,17 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
         if last_lines:
             sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
             cause = f"{cause} {sentence}"
-        blames = _blamed_objects(kind, object_namespace, name)
-        for policy in _report_closed_ports(snapshot, cluster, name) if code == "LEDGER-PEERS" else ():
-            yield policy
-            blames += (f"NetworkPolicy/{policy.namespace}/{policy.name}",)
         if first.code in _CHANGED:
             remedy, command = _restore_route(snapshot, first) or (remedy, command)
-        yield make_finding(
+        finding = make_finding(
             code, cluster, kind, name, cause, remedy, where=object_namespace, command=command,
-            evidence=(*first.evidence, *more, *last_lines), severity=_severity_of_checks(results), blames=blames,
+            evidence=(*first.evidence, *more, *last_lines), severity=_severity_of_checks(results),
+            blames=_blamed_objects(kind, object_namespace, name),
         )  # fmt: skip
+        policies = list(_report_blocking_policies(snapshot, finding))
+        policy_keys = (f"NetworkPolicy/{policy.namespace}/{policy.name}" for policy in policies)
+        yield from policies
+        yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys)})
 
 
 def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted: bool) -> tuple[str, str]:
@@ -169,11 +171,20 @@ def _list_node_logs(snapshot: Snapshot, cluster_name: str, release: str) -> Iter
                 yield cluster.logs.get(f"{place}/{pod['metadata']['name']}/{container}", ())
 
 
-def _report_closed_ports(snapshot: Snapshot, cluster_name: str, release: str) -> Iterator[Finding]:
-    """Report the policies that close the p2p port of a node without peers. A node with peers may only connect to others."""
-    for cluster, service in _list_node_services(snapshot, cluster_name, release):
-        if finding := report_closed_peer_port(cluster, service):
-            yield finding
+def _report_blocking_policies(snapshot: Snapshot, failure: Finding) -> Iterator[Finding]:
+    """Report the policies that explain a failed check of a ledger node or host. Without such a failure they may be harmless,
+    because not all network plugins enforce them."""
+    if failure.code == "LEDGER-PEERS":
+        for cluster, service in _list_node_services(snapshot, failure.cluster, failure.name):
+            if finding := report_closed_peer_port(cluster, service):
+                yield finding
+    elif may_be_lost_behind_gateway(failure):
+        for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
+            if (endpoint.cluster, endpoint.host) != (failure.cluster, failure.name) or not endpoint.gateway:
+                continue
+            for cluster, service in _list_node_services(snapshot, failure.cluster, endpoint.release):
+                if finding := report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service):
+                    yield finding
 
 
 def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:

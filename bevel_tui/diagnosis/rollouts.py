@@ -18,6 +18,8 @@ from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Object, Snapshot
 
+#: label of a StatefulSet's pod with the revision of its template
+REVISION = "controller-revision-hash"
 #: timeouts in seconds until a new pod is ready, and until an old one has ended after its grace period
 STARTING, ENDING = 180.0, 120.0
 #: seconds for which a pod must have been ready before failed connections to it count

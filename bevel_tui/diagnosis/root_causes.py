@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.awaited_controllers import find_failed_lookup
 from bevel_tui.diagnosis.catalogue import BY_CODE, cause_layer
+from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.dependencies import Needs, Thing, parse_key
 from bevel_tui.diagnosis.fallback_rules import CODES as UNNAMED
@@ -34,8 +35,6 @@ _CUT_OFF = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESO
 GRAVITY = {"error": 0, "warning": 1, "info": 2}
 #: problems of a ledger node that other nodes do not cause
 _OWN = {"LEDGER-GENESIS", "LEDGER-CHANNEL"}
-#: problems that a check only finds after it has connected
-_ANSWERED = {"NET-ANSWER", "TLS-SERVED"}
 #: number of characters from which the last clause of a message shows that another finding repeats it
 _CLAUSE = 15
 #: deliberate changes by users, which have no cause
@@ -250,18 +249,22 @@ def _search_cause(
 def _can_explain(candidate: Finding, finding: Finding) -> bool:
     """Whether a problem of another object can be the cause. Between two ledgers the cause must have a lower or equal
     layer. A wrong genesis block only affects its own node."""
-    if candidate.code == "DNS-NOEXT" and (finding.kind == "Ledger" or finding.code in _ANSWERED):
+    if candidate.code == "DNS-NOEXT" and (finding.kind == "Ledger" or finding.code in CONNECTED):
         return False  # the node or its gateway has answered, so its name resolves
+    if candidate.code == "ING-IGNORED" and (is_unreached_backend(finding) or is_timed_out(finding)):
+        return False  # a gateway without the route still accepts connections, and answers with 404
     if {candidate.kind, finding.kind} != {"Ledger"}:
         return True
     return cause_layer(candidate.code) <= cause_layer(finding.code) and candidate.code != "LEDGER-GENESIS"
 
 
 def _possible_causes(finding: Finding, here: Thing, needs: Needs) -> Iterator[Thing]:
-    """The objects that the finding blames, the dependencies of its object, and the DNS server if a lookup has failed."""
+    """The objects that the finding blames, the dependencies of its object, the source of a volume, and the DNS server if a
+    lookup has failed."""
     for blamed in finding.blames:
         yield parse_key(finding.cluster, blamed)
     yield from needs.of(here)
+    yield from needs.list_data_sources(finding.cluster, finding.namespace, finding.evidence)
     if finding.namespace != "kube-system" and find_failed_lookup(finding):  # the DNS server does not need itself
         yield from needs.list_name_servers(finding.cluster)
 

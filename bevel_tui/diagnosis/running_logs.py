@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.access_logs import FAILED_REQUEST, explain_response_flags
 from bevel_tui.diagnosis.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.general_remedies import (
@@ -163,8 +164,9 @@ def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 
 
 def _list_lasting_complaints(lines: tuple[str, ...]) -> list[str]:
-    """The complaints in a log, without connections that have failed only once, unless there is nothing else."""
+    """The complaints in a log. Entries of an access log, and connections that have failed only once, count if there is nothing else."""
     complaints = list(filter(is_complaint, lines))
+    complaints = [line for line in complaints if not FAILED_REQUEST.search(line)] or complaints
     return [line for line in complaints if split_count(line)[1] > 1 or not states_failed_connection(line)] or complaints
 
 
@@ -192,7 +194,7 @@ def _report_complaints(snapshot: ClusterSnapshot, pod: Object, complaints: dict[
     """Report POD-LOG for the warnings and errors of a running pod, which are by container. `diagnose` only uses it as a cause."""
     container, *other_containers = sorted(complaints, key=lambda each: min(map(line_level, complaints[each])))
     message = quote(find_main_error(complaints[container]))
-    others = describe_other_errors(complaints[container], message)
+    others = explain_response_flags(message) or describe_other_errors(complaints[container], message)
     if other_containers:
         others = f" Container {other_containers[0]} reports: {quote(find_main_error(complaints[other_containers[0]]))}"
     quotation = f"{message.rstrip('.')}.{others}" if others else message

@@ -76,12 +76,12 @@ _BOUND = re.compile(r"volume node affinity conflict|PersistentVolume's node affi
 
 
 def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report pods with the condition PodScheduled=False and reason Unschedulable."""
+    """Report pods for which the scheduler finds no node, or fails with an error of its own or of an extender."""
     for pod in snapshot.of("Pod"):
         scheduled = condition(pod, "PodScheduled") or _build_refusal(snapshot, pod)
         if has_ended(pod) or scheduled is None:
             continue
-        if scheduled.get("status") != "False" or scheduled.get("reason") != "Unschedulable":
+        if scheduled.get("status") != "False" or scheduled.get("reason") not in {"Unschedulable", "SchedulerError"}:
             continue
         if unbound_claims(snapshot, pod):
             continue  # a consequence; the claim has its own rule
@@ -110,6 +110,8 @@ def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> It
             cause, remedy = unusable_place
         elif is_bound and "taint" in message:  # the volume's own node may be the one with the taint
             _, _, blames = _add_taints(snapshot, cause, remedy)
+        if explanation.code == "POD-SCHED-AFFINITY" and _SELECTOR.search(message):
+            cause += _describe_missing_labels(snapshot, pod)
         if explanation.code in _SIZES and _SELECTOR.search(message):
             remedy += (
                 " The pod's node selector or affinity excludes the other nodes, so new nodes need the same labels."
@@ -142,6 +144,17 @@ def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> It
             blames=blames,
             terminal=final,
         )
+
+
+def _describe_missing_labels(snapshot: ClusterSnapshot, pod: Object) -> str:
+    """A remark with the labels in a pod's node selector that no node has. Empty if there are none."""
+    selector = (pod.get("spec") or {}).get("nodeSelector") or {}
+    missing_labels = [
+        f"{key}={value}"
+        for key, value in selector.items()
+        if snapshot.knows("Node") and not any(labels(node).get(key) == value for node in snapshot.of("Node"))
+    ]
+    return f" (no node has the label {', '.join(missing_labels)})" if missing_labels else ""
 
 
 def _list_reasons(message: str) -> list[str]:

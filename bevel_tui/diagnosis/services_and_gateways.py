@@ -326,7 +326,7 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                 "Set ingressClassName to the gateway's class. Most controllers ignore an Ingress without a class.",
                 command=kubectl(None, "get ingressclass"),
             )  # fmt: skip
-        if program is None:
+        if program is None or _has_controller_event(snapshot, route):
             continue
         workload = program.workloads[0] if program.workloads else ""
         yield make_finding(
@@ -338,6 +338,11 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             else kubectl(None, f"get ingressclass {class_name} -o yaml"),
             evidence=(f"controller for the class: {program.title}",),
         )  # fmt: skip
+
+
+def _has_controller_event(snapshot: ClusterSnapshot, ingress: Object) -> bool:
+    """Whether a controller has accepted or rejected an Ingress. cert-manager writes events about it too."""
+    return any("Certificate" not in str(event.get("reason")) for event in events_about(snapshot, ingress, "Ingress"))
 
 
 def report_mapping_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:

@@ -13,7 +13,6 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import kubectl, make_finding
 from bevel_tui.diagnosis.main_error import LOG_SHOWS
-from bevel_tui.diagnosis.network_policies import find_blocking_policies
 from bevel_tui.diagnosis.object_fields import (
     has_ended,
     has_ready_containers,
@@ -47,34 +46,24 @@ def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator
 
 def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each gateway behind which no address works."""
-    hosts_by_gateway: dict[tuple[str, str], dict[str, str]] = {}
+    hosts_by_gateway: dict[tuple[str, str], set[str]] = {}
     for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
         if endpoint.gateway:
-            component = endpoint.service.partition(":")[0]
-            hosts_by_gateway.setdefault((endpoint.cluster, endpoint.gateway), {})[endpoint.host] = component
-    for (cluster_name, gateway), components in hosts_by_gateway.items():
+            hosts_by_gateway.setdefault((endpoint.cluster, endpoint.gateway), set()).add(endpoint.host)
+    for (cluster_name, gateway), all_hosts in hosts_by_gateway.items():
         members = [
             finding
             for finding in roots
-            if finding.cluster == cluster_name and finding.kind == "Host" and finding.name.partition(":")[0] in components
+            if finding.cluster == cluster_name and finding.kind == "Host" and finding.name.partition(":")[0] in all_hosts
         ]  # fmt: skip
         hosts = {finding.name.partition(":")[0] for finding in members}
-        if len(hosts) < 2 or hosts != components.keys() or len({finding.code for finding in members}) > 1:
+        if len(hosts) < 2 or hosts != all_hosts or len({finding.code for finding in members}) > 1:
             continue
-        cluster = snapshot.cluster(cluster_name)
         gateway_namespace, _, service = gateway.partition("/")
-        policies = (
-            list(find_blocking_policies(cluster, gateway_namespace, components.values())) if cluster is not None else []
-        )
         first = members[0]
         cause = f"None of the {len(hosts)} addresses behind gateway {gateway} works, although the components are ready"
         remedy = "Check the gateway's log and settings, and check whether its pods can connect to the components."
         command = kubectl(gateway_namespace, "get pods,services")
-        if policies:
-            cause += f": NetworkPolicy {policies[0]} blocks connections from the gateway's pods to them"
-            remedy = f"Allow connections from namespace {gateway_namespace} in NetworkPolicy {', '.join(policies)}."
-            policy_namespace, _, policy_name = policies[0].partition("/")
-            command = kubectl(policy_namespace, f"get networkpolicy {policy_name} -o yaml")
         yield SharedCause(
             make_finding(
                 CODE, cluster_name, "Service", service, f"{cause}.", remedy, command=command, where=gateway_namespace,

@@ -104,6 +104,32 @@ def _list_classes(snapshot: ClusterSnapshot) -> str:
 _PROVISIONING = 10.0
 
 
+def _report_lost_claim(snapshot: ClusterSnapshot, claim: Object, event_messages: list[str]) -> Finding:
+    """Report PVC-LOST. The volume is either deleted, or refers to another claim, which may only have another uid."""
+    volume = snapshot.find("PersistentVolume", None, (claim.get("spec") or {}).get("volumeName") or "")
+    holder = ((volume or {}).get("spec") or {}).get("claimRef")
+    cause = f"The claim {name(claim)} has lost its volume."
+    remedy = (
+        "Check whether the provider still has the disk. If so, create a new PersistentVolume for it. Otherwise, restore a backup of "
+        "the volume. Delete the claim and deploy again only if you have neither the disk nor a backup. In that case, the claim's data is lost."
+    )
+    if volume is not None and holder:
+        holder_key = f"{holder.get('namespace')}/{holder.get('name')}"
+        cause = f"The claim {name(claim)} has lost its volume: PersistentVolume {name(volume)} is bound to "
+        if holder_key == f"{namespace(claim)}/{name(claim)}":
+            cause += "an earlier claim with the same name."
+            remedy = (
+                "Remove uid and resourceVersion from the volume's claimRef. Keep the volume, because it has the data."
+            )
+        else:
+            cause += f"the claim {holder_key}."
+            remedy = "Find out which of the two claims the data belongs to, and give the other claim its own volume. Do not delete either claim before you have a backup."
+    return make_finding(
+        "PVC-LOST", snapshot, "PersistentVolumeClaim", claim, cause, remedy,
+        command=kubectl(namespace(claim), f"describe pvc {name(claim)}"), evidence=event_messages[-2:],
+    )  # fmt: skip
+
+
 def not_provisioned(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-PROV and PVC-TOPOLOGY from the provisioner's messages about claims with an existing class, and
     PVC-LOST for the phase Lost."""
@@ -116,12 +142,7 @@ def not_provisioned(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Fin
             if event.get("reason") in {"ProvisioningFailed", "ClaimLost", "ClaimMisbound"}
         ]
         if phase == "Lost":
-            yield make_finding(
-                "PVC-LOST", snapshot, "PersistentVolumeClaim", claim, f"The claim {claim_name} has lost its volume.",
-                "Check whether the provider still has the disk. If so, create a new PersistentVolume for it. Otherwise, restore a backup of "
-                "the volume. Delete the claim and deploy again only if you have neither the disk nor a backup. In that case, the claim's data is lost.",
-                command=kubectl(claim_namespace, f"describe pvc {claim_name}"), evidence=event_messages[-2:],
-            )  # fmt: skip
+            yield _report_lost_claim(snapshot, claim, event_messages)
             continue
         if phase == "Pending" and not event_messages:
             yield from _no_driver(snapshot, claim)

@@ -20,10 +20,10 @@ from bevel_tui.diagnosis.object_fields import (
     parse_time,
     status,
 )
+from bevel_tui.diagnosis.rollouts import REVISION
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.records.snapshot import Object
 
-REVISION = "controller-revision-hash"
 TEMPLATE = "pod-template-hash"
 
 

@@ -13,13 +13,16 @@ from dataclasses import dataclass, field
 
 from bevel_tui.diagnosis.awaited_controllers import (
     ACTOR,
+    CONTROL_PLANE,
     NODE_AGENTS,
     PROGRAMS,
     Wait,
     build_actor,
     choose_programs,
     find_certificate_waits,
+    find_traffic_waits,
     find_waits,
+    is_pod_of,
 )
 from bevel_tui.diagnosis.controller_failures import is_failed_helper
 from bevel_tui.diagnosis.log_topics import find_topics
@@ -79,7 +82,11 @@ async def investigate(
     evidence = Evidence(logs=await read_overdue_logs(reader, snapshot))
     suspects = tuple(suspects)
     related = await read_related_objects(client, snapshot, findings, suspects)
-    waits = (*find_waits(snapshot, findings), *find_certificate_waits(findings, related))
+    waits = (
+        *find_waits(snapshot, findings),
+        *find_certificate_waits(findings, related),
+        *find_traffic_waits(findings, suspects),
+    )
     programs, backends = await asyncio.gather(
         _read_programs(client, snapshot, waits), _read_backends(client, snapshot, findings)
     )
@@ -110,9 +117,12 @@ async def _read_programs(
     workloads = {
         f"{kind}/{namespace(obj)}/{name(obj)}": obj for kind, several in zip(PROGRAMS, lists, strict=True) for obj in several
     }  # fmt: skip
-    waiting_keys: dict[Wait, list[str]] = {}
+    if any(wait.role == CONTROL_PLANE for wait in waits):
+        system_pods = await list_objects(client, "v1", "Pod", "kube-system")
+        workloads |= {f"Pod/kube-system/{name(pod)}": pod for pod in system_pods}
+    waiting_keys: dict[Wait, set[str]] = {}
     for wait in waits:
-        waiting_keys.setdefault(wait._replace(key="", subject=""), []).append(wait.key)
+        waiting_keys.setdefault(wait._replace(key="", subject=""), set()).add(wait.key)
     chosen = {wait: choose_programs(workloads, wait) for wait in waiting_keys}
     actors = tuple(build_actor(wait.role, wait.program, keys, chosen[wait]) for wait, keys in waiting_keys.items())
     chosen_keys = dict.fromkeys(key for keys in chosen.values() for key in keys)
@@ -155,8 +165,8 @@ def _select_pods(candidates: Iterable[Object], workloads: Sequence[Object]) -> t
     """The pods that workloads select, and the failed helper pods in their namespaces."""
     pods = []
     for pod in candidates:
-        selectors = [match_labels(workload) for workload in workloads if namespace(workload) == namespace(pod)]
-        if any(is_failed_helper(pod) or (selector and selects(selector, labels(pod))) for selector in selectors):
+        neighbours = [workload for workload in workloads if namespace(workload) == namespace(pod)]
+        if any(is_failed_helper(pod) or is_pod_of(pod, workload) for workload in neighbours):
             pods.append(pod)
     return tuple(pods)
 

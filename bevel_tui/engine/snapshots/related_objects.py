@@ -1,10 +1,12 @@
-"""Read the objects of operators that belong to a problem: those of cert-manager, Flux and the operators for Secrets."""
+"""Read the objects that belong to a problem: those of cert-manager, Flux and the operators for Secrets, and events of nodes."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
+from bevel_tui.diagnosis.circumstances import NODE_MEMORY
+from bevel_tui.diagnosis.failing_containers import was_killed
 from bevel_tui.diagnosis.flux import (
     KUSTOMIZE_API,
     find_target_namespace,
@@ -79,6 +81,7 @@ async def read_related_objects(
     missing_keys = _find_missing_objects(snapshot, findings)
     await _read_secret_definitions(reader, missing_keys)
     await _read_flux_objects(reader, snapshot, {key.split("/")[1] for key in missing_keys})
+    await _read_node_events(reader, snapshot, findings)
     return {kind: tuple(objects.values()) for kind, objects in reader.kept.items()}
 
 
@@ -126,6 +129,23 @@ def _find_missing_objects(snapshot: ClusterSnapshot, findings: tuple[Finding, ..
     return {key for key in keys if snapshot.find(*key.split("/", 2)) is None}
 
 
+async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> None:
+    """Keep the events about nodes with a problem, and those about the memory of nodes on which a container was killed."""
+    failing_nodes = {finding.name for finding in findings if finding.kind == "Node"}
+    pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
+    killing_nodes = {pod["spec"].get("nodeName") for pod in pods if pod is not None and was_killed(pod)}
+    for event in await _list_cluster_events(reader, "Node") if failing_nodes or killing_nodes else ():
+        node_name = event["involvedObject"].get("name")
+        if node_name in failing_nodes or (node_name in killing_nodes and event.get("reason") in NODE_MEMORY):
+            reader.keep("Event", [event])
+
+
+async def _list_cluster_events(reader: _Reader, kind: str) -> list[Object]:
+    """Return the events about a kind without namespaces. They are in the namespace default."""
+    events = await reader.list("v1", "Event", "default")
+    return [event for event in events if (event.get("involvedObject") or {}).get("kind") == kind]
+
+
 async def _read_secret_definitions(reader: _Reader, missing_keys: set[str]) -> None:
     """Keep the objects that define missing Secrets, and their stores."""
     for place in sorted({key.split("/")[1] for key in missing_keys if key.startswith("Secret/")}):
@@ -142,9 +162,8 @@ async def _read_store(reader: _Reader, definition: Object) -> None:
     if ref is None:
         return
     await reader.keep_named(ref)
-    if ref.namespace is None:  # events about objects without a namespace are in the namespace default
-        events = await reader.list("v1", "Event", "default")
-        reader.keep("Event", (event for event in events if (event.get("involvedObject") or {}).get("kind") == ref.kind))
+    if ref.namespace is None:
+        reader.keep("Event", await _list_cluster_events(reader, ref.kind))
 
 
 async def _read_flux_objects(reader: _Reader, snapshot: ClusterSnapshot, incomplete_namespaces: set[str]) -> None:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.failing_containers import ended_badly
 from bevel_tui.diagnosis.log_lines import select_complaints, select_last_events
 from bevel_tui.diagnosis.log_topics import Topic, select_program_lines
-from bevel_tui.diagnosis.object_fields import containers, has_ready_containers, name, namespace
+from bevel_tui.diagnosis.object_fields import containers, has_ready_containers, name, namespace, owner_of
 from bevel_tui.diagnosis.rejection_reasons import find_rejected_namespaces, select_rejections
 from bevel_tui.diagnosis.server_lookup import find_mentioned_servers
 from bevel_tui.diagnosis.stalled_containers import find_overdue_containers, select_failing_loop
@@ -140,12 +140,13 @@ def _list_running(pod: Object) -> list[_LogRequest]:
 
 
 def _limit_pods(programs: tuple[Object, ...]) -> list[Object]:
-    """The pods of programs, at most `_PODS` in a namespace. Those that are not ready are first."""
-    counts: Counter[str | None] = Counter()
+    """The pods of programs, at most `_PODS` of each. Those that are not ready are first."""
+    counts: Counter[object] = Counter()
     chosen_pods = []
     for pod in sorted(programs, key=has_ready_containers):
-        counts[namespace(pod)] += 1
-        if counts[namespace(pod)] <= _PODS:
+        program = namespace(pod), owner_of(pod)
+        counts[program] += 1
+        if counts[program] <= _PODS:
             chosen_pods.append(pod)
     return chosen_pods
 

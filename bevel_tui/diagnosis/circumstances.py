@@ -1,0 +1,208 @@
+"""Add the facts to a finding that its rule does not read: who has removed earlier pods, a newer template, and other warnings.
+
+A rule describes the state of one object. The reason for that state is often in an earlier event, or at the object's owner or node.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.failing_containers import find_unusual_warning, was_killed
+from bevel_tui.diagnosis.general_remedies import UNKNOWN_EVENT, find_remedy
+from bevel_tui.diagnosis.kubernetes_messages import core_message
+from bevel_tui.diagnosis.log_patterns import CONNECTIONS
+from bevel_tui.diagnosis.object_fields import (
+    count_occurrences,
+    labels,
+    last_seen,
+    name,
+    quote,
+    status,
+    workload_of,
+)
+from bevel_tui.diagnosis.rollouts import REVISION
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.snapshot import ClusterSnapshot, Object
+
+#: maximum age of events in seconds
+_RECENT = 1800.0
+#: reasons of events about a pod that another program removes: the scheduler, the descheduler, the vertical autoscaler, Karpenter
+#: and the kubelet
+_REMOVALS = frozenset({"Preempted", "Descheduled", "EvictedByVPA", "Evicted"})
+#: reasons of events about a node that has run out of memory [kubelet: oom watcher; node-problem-detector]
+NODE_MEMORY = frozenset({"SystemOOM", "OOMKilling"})
+#: reasons of warnings that healthy nodes have too
+_USUAL_FOR_NODES = frozenset(
+    {"DNSConfigForming", "InvalidDiskCapacity", "CgroupV1", "PossibleMemoryBackedVolumesOnDisk"}
+)
+#: codes that only say that a pod has not become ready, or has not finished
+_UNFINISHED = frozenset({"JOB-BACKOFF", "POD-PROBE"})
+#: KEDA: "Deactivated apps/v1.StatefulSet NAMESPACE/NAME from 1 to 0"
+_DEACTIVATED = re.compile(r"(?P<kind>\w+) (?P<key>\S+/\S+) from \d+ to 0$")
+_GENERATED_SUFFIX = re.compile(r"-[a-z0-9]{5}$")
+
+
+class Circumstance(NamedTuple):
+    """A sentence for a finding's cause. A `remedy` replaces that of the finding."""
+
+    sentence: str
+    remedy: str = ""
+
+
+def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
+    """Extend the causes of findings, and correct the remedies that the new facts contradict."""
+    for finding in findings:
+        extended = finding
+        for find in _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ():
+            if circumstance := find(snapshot, extended):
+                cause = f"{extended.cause.rstrip('.')}. {circumstance.sentence.rstrip('.')}."
+                extended = extended.model_copy(
+                    update={"cause": cause, "remedy": circumstance.remedy or extended.remedy}
+                )
+        yield extended
+
+
+def _list_recent_events(snapshot: ClusterSnapshot, kind: str, reasons: frozenset[str] | None = None) -> list[Object]:
+    """The recent events about objects of a kind, oldest first. They include objects that no longer exist."""
+    key = ("recent events", kind, reasons)
+    if key not in snapshot.memo:
+        events = [
+            event
+            for event in snapshot.of("Event")
+            if _subject_of(event).get("kind") == kind
+            and (reasons is None or event.get("reason") in reasons)
+            and snapshot.now - (last_seen(event) or 0.0) < _RECENT
+        ]
+        snapshot.memo[key] = sorted(events, key=lambda event: last_seen(event) or 0.0)
+    return list(snapshot.memo[key])
+
+
+def _subject_of(event: Object) -> Object:
+    return event.get("involvedObject") or {}
+
+
+def _quote_event(event: Object) -> str:
+    return quote(f"{event.get('reason')}: {core_message(event.get('message'))}")
+
+
+def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[Object]]:
+    """The events about removed pods, by (kind, namespace, name) of the pod and of the Job that may have created it."""
+    index: dict[tuple[str, str | None, str], list[Object]] | None = snapshot.memo.get("removals")
+    if index is None:
+        index = snapshot.memo["removals"] = {}
+        for event in _list_recent_events(snapshot, "Pod", _REMOVALS):
+            place, pod_name = _subject_of(event).get("namespace"), str(_subject_of(event).get("name"))
+            index.setdefault(("Pod", place, pod_name), []).append(event)
+            index.setdefault(("Job", place, _GENERATED_SUFFIX.sub("", pod_name)), []).append(event)
+    return index
+
+
+def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+    """The evictions of a Job's pods, or of a StatefulSet's earlier pods, which had the same name."""
+    removals = _index_removals(snapshot).get((finding.kind, finding.namespace, finding.name))
+    if not removals or finding.code == "POD-EVICT":
+        return None
+    count = sum(map(count_occurrences, removals))
+    sentence = (
+        f"{'An earlier pod was' if count == 1 else f'{count} earlier pods were'} removed ({_quote_event(removals[-1])})"
+    )
+    if removals[-1].get("reason") == "Preempted":
+        advice = "To protect the pod from those with a higher priority, give it a higher PriorityClass."
+        return Circumstance(sentence, f"{finding.remedy} {advice}")
+    if count == 1 or finding.code not in _UNFINISHED:
+        return Circumstance(sentence)
+    if removals[-1].get("type") == "Warning":  # the kubelet's evictions cannot be prevented
+        return Circumstance(
+            sentence, "Free up the resource in the message, or raise the pod's request or limit for it."
+        )
+    return Circumstance(
+        sentence,
+        "Exclude the pods from the program that evicts them, so that they have time to start or finish (Karpenter: the "
+        "annotation karpenter.sh/do-not-disrupt; descheduler: evictableNamespaces; vertical autoscaler: updateMode Initial).",
+    )
+
+
+def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Object:
+    return snapshot.find("Pod", finding.namespace, finding.name) or {}
+
+
+def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+    """A template that has not reached a failing pod. Kubernetes does not replace a StatefulSet's pod that is not ready
+    (kubernetes/kubernetes#67250)."""
+    if finding.code in {"POD-LOG", "POD-TERMINATING"}:
+        return None
+    pod = _find_pod(snapshot, finding)
+    kind, workload_name = workload_of(snapshot, pod, "Pod")
+    workload = snapshot.find(kind, finding.namespace, workload_name) or {}
+    spec = workload.get("spec") or {}
+    partition = ((spec.get("updateStrategy") or {}).get("rollingUpdate") or {}).get("partition") or 0
+    if spec.get("paused") and not status(workload).get("updatedReplicas"):
+        reason, step = ", whose rollout is paused", "resume the rollout (kubectl rollout resume)"
+    elif not _has_earlier_revision(pod, workload):
+        return None
+    elif int(name(pod).rpartition("-")[2]) < partition:
+        reason, step = f", whose partition {partition} excludes it", "lower the partition, then delete the pod"
+    else:
+        reason, step = "", "delete the pod"
+    return Circumstance(
+        f"The pod has an earlier template than {kind} {workload_name}{reason}",
+        f"If the current template corrects the problem, {step}. Otherwise: {finding.remedy}",
+    )
+
+
+def _has_earlier_revision(pod: Object, stateful_set: Object) -> bool:
+    revisions = {labels(pod).get(REVISION), status(stateful_set).get("updateRevision")}
+    return len(revisions - {None}) == 2 and name(pod).rpartition("-")[2].isdigit()
+
+
+def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+    """A warning about a pod that may show why its lookups or connections fail."""
+    warning = find_unusual_warning(snapshot, _find_pod(snapshot, finding)) if finding.code in CONNECTIONS else ""
+    return Circumstance(f"Kubernetes warns: {warning}", find_remedy(warning) or UNKNOWN_EVENT) if warning else None
+
+
+def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+    """The report of a node that has killed a process, for a container that was killed without exceeding its limit."""
+    shortages = _list_recent_events(snapshot, "Node", NODE_MEMORY)
+    if not shortages or finding.code not in {"POD-CRASH", "POD-INIT"} or not was_killed(pod := _find_pod(snapshot, finding)):  # fmt: skip
+        return None
+    node_name = (pod.get("spec") or {}).get("nodeName")
+    for event in reversed(shortages):
+        if _subject_of(event).get("name") == node_name:
+            return Circumstance(
+                f"Node {node_name} has killed a process for lack of memory ({_quote_event(event)})",
+                "Compare the memory that the node's pods use (kubectl top pods -A) with their requests and limits. Give this pod "
+                "a request that covers its use, and limit the pods that use much more than they request.",
+            )
+    return None
+
+
+def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+    """The newest warning about a node with a problem. The kubelet's events do not have the node's uid."""
+    for event in reversed(_list_recent_events(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
+        is_unusual = event.get("type") == "Warning" and event.get("reason") not in _USUAL_FOR_NODES
+        if is_unusual and _subject_of(event).get("name") == finding.name:
+            return Circumstance(f"Node {finding.name} also reports {_quote_event(event)}")
+    return None
+
+
+def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+    """The ScaledObject that has scaled a workload to zero, and would do so again."""
+    for event in _list_recent_events(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
+        target = _DEACTIVATED.search(str(event.get("message")))
+        if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
+            scaler = f"ScaledObject {_subject_of(event).get('name')}"
+            return Circumstance(f"KEDA has scaled it down for {scaler}", f"Set minReplicaCount to 1 in {scaler}, or delete it.")  # fmt: skip
+    return None
+
+
+#: by the kind of a finding's object
+_FINDERS = {
+    "Pod": (_find_pod_warning, _find_memory_shortage, _find_removals, _find_newer_template),
+    "Job": (_find_removals,),
+    "Node": (_find_node_warning,),
+    "Deployment": (_find_deactivation,),
+    "StatefulSet": (_find_deactivation,),
+}

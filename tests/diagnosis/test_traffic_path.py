@@ -1,0 +1,83 @@
+"""A failed check is explained by what lies between the client and the pod: the node's agents, the gateway and its routes."""
+
+import pytest
+
+from bevel_tui.diagnosis.dependencies import backend_services
+from tests.diagnosis.reported import builders as build
+from tests.diagnosis.reported.checks import CONNECTION_REFUSED, NO_PEERS, NO_RECORD, NO_ROUTE, failed_probe
+from tests.diagnosis.test_other_side import NO_ANSWER
+from tests.diagnosis.test_similar_causes import describe_cluster
+
+NO_BACKEND = failed_probe("protocol", "backend", "the component is not responding (HTTP 503)")
+GATEWAY_LOG = "org/haproxy-ingress-6d4b-1/haproxy-ingress"
+
+
+@pytest.mark.parametrize("check", [NO_PEERS, CONNECTION_REFUSED, NO_BACKEND, NO_ROUTE], ids=lambda check: check.code)
+def test_failing_network_plugin_explains_lost_traffic(check):
+    objects = build.merge(build.behind_gateway(), build.crashing_agent("calico-node", "calico-system", "calico/node"))
+    logs = {"calico-system/calico-node-x7k2p/calico-node": ("Error: odd dataplane",)}
+    assert ("odd dataplane" in describe_cluster(objects, logs=logs, checks=(check,))) == (check is not NO_ROUTE)
+
+
+@pytest.mark.parametrize(("error", "is_cause"), [("Failed to execute iptables-restore", True), ("odd metric", False)])
+def test_only_stale_rules_of_kube_proxy_count(error, is_cause):
+    objects = build.merge(build.behind_gateway(), build.ready_agent("kube-proxy", "kube-system", "kube-proxy"))
+    logs = {"kube-system/kube-proxy-x7k2p/kube-proxy": (f"E1231 23:59:21.671204 1 proxier.go:1] {error}",)}
+    assert (error in describe_cluster(objects, logs=logs, checks=(CONNECTION_REFUSED,))) == is_cause
+
+
+@pytest.mark.parametrize(
+    ("status_and_flags", "meaning"),
+    [("503 UAEX", "authorization service"), ("503 UF,URX", "all retries"), ("404 NR", ""), ("200 -", "")],
+)
+def test_flags_in_envoys_access_log_are_explained(status_and_flags, meaning):
+    logs = {GATEWAY_LOG: (f'ACCESS [2025-12-31T23:59:21.214Z] "POST / HTTP/1.1" {status_and_flags} 0 0 0 -',)}
+    description = describe_cluster(build.behind_gateway(), logs=logs, checks=(NO_BACKEND,))
+    assert meaning in description and ("ACCESS" in description) == bool(meaning)
+
+
+def test_lost_backend_has_the_result_of_its_health_check():
+    lines = (
+        "[WARNING]  (819) : Server org_node_8545/SRV_1 is DOWN, reason: Layer7 wrong status, code: 405",
+        "[ALERT]    (819) : backend 'org_node_8545' has no server available!",
+    )
+    assert "code: 405" in describe_cluster(build.behind_gateway(), logs={GATEWAY_LOG: lines}, checks=(NO_BACKEND,))
+
+
+@pytest.mark.parametrize(
+    ("check", "event_reason", "is_ignored"),
+    [(NO_ROUTE, "CreateCertificate", True), (NO_ROUTE, "Sync", False), (NO_BACKEND, "", False), (NO_ANSWER, "", False)],
+)
+def test_ingress_without_an_address_may_still_be_served(check, event_reason, is_ignored):
+    objects = build.behind_gateway()
+    objects["Ingress"][0]["status"] = {}
+    objects["Event"] = [build.normal_event(event_reason, "done", "Ingress/node")] if event_reason else []
+    assert ("No controller is serving" in describe_cluster(objects, checks=(check,))) == is_ignored
+
+
+def test_mapping_to_a_missing_service_explains_its_host():
+    mapping = {"metadata": build.meta("node"), "spec": {"hostname": "node.east.example.test", "service": "typo:80"}}
+    objects = build.merge(build.behind_gateway(), {"Mapping": [mapping]})
+    logs = {GATEWAY_LOG: ("ERROR odd upstream",)}
+    assert "points to Service typo" in describe_cluster(objects, logs=logs, checks=(NO_BACKEND,))
+
+
+@pytest.mark.parametrize(
+    ("target", "services"),
+    [("db.other.svc.cluster.local:80", ("other/db",)), ("https://rpc.edge.example.test", ()), ("192.0.2.9:80", ())],
+)
+def test_mapping_to_an_external_host_needs_no_service(target, services):
+    assert backend_services({"metadata": build.meta("node"), "spec": {"service": target}}, "Mapping") == services
+
+
+def test_repeated_deletion_explains_a_missing_record():
+    line = 'time="2025-12-31T23:59:20Z" level=info msg="Desired change: DELETE node.east.example.test A"'
+    objects, logs = build.external_dns_logging("aws", line, line)
+    assert "DELETE" in describe_cluster(objects, logs=logs, checks=(NO_RECORD,))
+
+
+def test_each_program_in_a_namespace_has_its_log_read():
+    agents = [build.ready_agent(name, "kube-system", name) for name in ("aws-node", "calico", "cilium", "kube-proxy")]
+    logs = {"kube-system/kube-proxy-x7k2p/kube-proxy": ("ERROR Failed to execute iptables-restore",)}
+    objects = build.merge(build.behind_gateway(), *agents)
+    assert "iptables-restore" in describe_cluster(objects, logs=logs, checks=(CONNECTION_REFUSED,))
