@@ -411,7 +411,7 @@ KINDS: tuple[ErrorKind, ...] = (
     _k(r"\brelies on legacy Common Name|\bnot valid for any names|\bdoesn't contain any IP SANs", "The certificate's subject alternative names do not include this address. Use an address that is listed in the certificate, or renew the certificate with this address and the same key."),
     # Vault: the engine kv, version 2; vault/router.go; command/server.go
     _k(r"\bInvalid path for a versioned K/V", "This is a KV version 2 secrets engine. Insert /data/ after the engine's name in the path."),
-    _k(r"\bno handler for route\b", "Vault has no secrets engine at this path. Correct the path, or enable the engine there."),
+    _k(r"\bno handler for route\b(?!.*backend is nil)", "Vault has no secrets engine at this path. Correct the path, or enable the engine there."),
     _k(r"\bFailed to lock memory\b", "Give the container the IPC_LOCK capability, or set disable_mlock in Vault's configuration."),
     # mount(2): ENODEV means that the kernel does not know the type of the file system
     _k(r"\bmount (?:error\(19\)|failed): No such device(?! or)|\bfuse: device not found", "The node's kernel does not support this file system. Load or install its module (see /proc/filesystems), or use a node image that includes it."),
@@ -498,7 +498,7 @@ _INSTRUCTION = re.compile(
 #: links, hashes and counts in brackets, which interrupt an instruction
 _ASIDE = re.compile(r" \([^()]*(?:https?://|\d times|\b[0-9A-Fa-f]{32,})[^()]*\)")
 #: instructions that are cut off, refer to other sources, only guess, or are for the authors of a client
-_ELSEWHERE = re.compile(r"…|\bvalid \w+ instance\b|https?://|(?:properly|correctly) (?:configured|set up)$|configured (?:properly|correctly)$|--help|more information|correct access rights|has been successfully (?:defined|instantiated)|client token|\bunsure\b|\bthe logs?\b|\b(?:see|visit|refer|contact|report|support)\b|^(?:please )?(?:try again|retry|apply your changes)\b|installed correctly|^please (?:double.)?(?:check|verify|review)\b|\bif you(?:'re| are| understand)\b", re.IGNORECASE)  # fmt: skip
+_ELSEWHERE = re.compile(r"…|\bwas properly\b|\bconsider \w+ing it$|\bvalid \w+ instance\b|https?://|(?:properly|correctly) (?:configured|set up)$|configured (?:properly|correctly)$|--help|more information|correct access rights|has been successfully (?:defined|instantiated)|client token|\bunsure\b|\bthe logs?\b|\b(?:see|visit|refer|contact|report|support)\b|^(?:please )?(?:try again|retry|apply your changes)\b|installed correctly|^please (?:double.)?(?:check|verify|review)\b|\bif you(?:'re| are| understand)\b", re.IGNORECASE)  # fmt: skip
 #: a condition, or the heading of alternatives, after which an instruction may not apply
 _CONDITION = re.compile(r"\bIf [^.;]+, $|(?i:\bpossible (?:solutions|causes|reasons|fixes)\b)")
 #: reports of a failure, which begin with a verb but do not instruct

@@ -22,6 +22,7 @@ from bevel_tui.diagnosis.general_remedies import (
     EARLY,
     EXPIRED_APIEXT,
     FULL_DISK,
+    NO_REMEDY,
     RENEW_APIEXT,
     UNANSWERED_LOOKUP,
 )
@@ -280,7 +281,10 @@ def _log_finding(
     evidence: tuple[str, ...] = (line,)
     if rejection := find_rejection(snapshot, pod, log_pattern):
         details = f" The log of {rejection.pod_name} gives the reason: {quote(rejection.reason)}"
-        remedy, evidence = rejection.remedy or remedy, (line, rejection.line)
+        remedy, evidence = (
+            rejection.remedy or f"{NO_REMEDY} Check the other entries in the log of {rejection.pod_name}.",
+            (line, rejection.line),
+        )
     described = groups.get("file") or target
     return make_finding(
         log_pattern.code, snapshot, "Pod", pod, f"Container {container}: {log_pattern.cause}" + (f" ({described})." if described else ".") + details,

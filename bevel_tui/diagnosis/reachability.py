@@ -99,7 +99,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
         if kind == "Domain" and len(names) > 1:
             cause = f"{len(names)} names under {name}: {first.summary}.".replace("..", ".")
         more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
-        remedy, command = first.remedy or "Read the evidence.", first.command
+        remedy, command = first.remedy or f"{NO_REMEDY} The evidence has the details of the check.", first.command
         if _GATEWAY_TIMEOUT in first.summary:
             cause = f"{cause} The gateway timed out."
             remedy = "Send the request directly to the pod (kubectl port-forward). If the response is slow, check the pod's load, or raise the route's timeout. If it is fast, check network policies and firewalls between the gateway and the pod."

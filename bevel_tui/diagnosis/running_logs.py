@@ -91,7 +91,7 @@ RUNNING: tuple[RunningPattern, ...] = (
     # libzmq: curve_server.cpp, the protocol between Indy's nodes
     _s("INDY-POOL", r"CURVE I: cannot open client HELLO -- wrong server key", "the pool's genesis contains a different key for it, so the other nodes cannot connect", "Compare the node's key with the one in the pool's genesis. From Vault or a backup, restore the keys that match the genesis.", times=2, severity="warning"),
     # write(2): ENOSPC; Artemis, Corda's message broker: AMQ222210
-    _s("PVC-FULL", rf"{FULL_DISK}|usage is beyond max-disk-usage", "its volume is full", CHECK_FULL_VOLUME, "-n {ns} get pvc"),
+    _s("PVC-FULL", rf"{FULL_DISK}|beyond (?:the configured <)?max-disk-usage", "its volume is full", CHECK_FULL_VOLUME, "-n {ns} get pvc"),
     # geth: eth/protocols/eth/handshake.go errGenesisMismatch; Besu: EthProtocolManager "mismatched genesis"; Substrate: sc-network "different genesis", "is on a different chain"
     _s("LEDGER-GENESIS", r"genesis mismatch|mismatched genesis|different genesis|is on a different chain|genesis (?:block )?hash(?:es)? (?:does not|do not) match", "its peers have a different genesis block", f"Compare the genesis blocks on both sides. {TWO_LEDGERS}"),
     # Fabric: core/container/dockercontroller: chaincode of the types golang, java and node is built with Docker

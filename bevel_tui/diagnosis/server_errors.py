@@ -53,7 +53,9 @@ LinesByLog = dict[str, list[str]]
 _UNREACHED = frozenset({"POD-CONNECT", "VLT-NET"})
 #: codes of pods whose volume a storage driver cannot provide
 _VOLUME_FAILURES = frozenset({"MOUNT-FAIL", "POD-ATTACH"})
-_QUOTED_NAME = re.compile(r"['\"\[]([a-z][\w.-]{3,})['\"\]]", re.IGNORECASE)
+#: messages of a client that has stopped waiting for a result
+_GIVING_UP = re.compile(r"\b(?:after|within) \d+ ?(?:s|seconds|minutes|attempts|blocks)\b|TimeoutException\W*$")
+_QUOTED_NAME = re.compile(r"['\"\[]([a-z][\w.-]{3,})['\"\]/]", re.IGNORECASE)
 #: number of characters at the end of a server's error that show that the client repeats it
 _ENDING = 40
 #: minutes and seconds of a log entry. Its hour depends on the program's time zone
@@ -109,7 +111,7 @@ def _is_down(snapshot: ClusterSnapshot, service: Object) -> bool:
 
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote an error that a server has logged when the client failed. If the client's message is unknown, an error that the
-    server repeats counts too, and one about a name that the client quotes."""
+    server repeats counts too, and one about a name that the client quotes. If the client has only stopped waiting, any counts."""
     client = read_complaint(snapshot, finding, "").pod or {}
     end_times = [time for _, entry in containers(client) if (time := _find_end_time(entry))]
     servers = find_servers(snapshot, finding)
@@ -124,12 +126,21 @@ def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         return any(quoted_name in line for quoted_name in quoted_names) and is_error(line)
 
     simultaneous = _select_lines(snapshot, servers, is_simultaneous)
-    if simultaneous or not is_unexplained(finding.remedy):
+    if simultaneous or not _lacks_reason(finding):
         return _add_error(finding, simultaneous, "At the same time, {pod} logged")
-    explained = _add_error(finding, _select_lines(snapshot, servers, has_quoted_name))
-    if explained is not finding:
-        return explained
-    return _add_error(finding, _select_lines(snapshot, servers, _is_repeated_complaint))
+    choices = [has_quoted_name, _is_repeated_complaint]
+    if _GIVING_UP.search(finding.cause):
+        choices.append(is_complaint)
+    for is_wanted in choices:
+        explained = _add_error(finding, _select_lines(snapshot, servers, is_wanted))
+        if explained is not finding:
+            return explained
+    return finding
+
+
+def _lacks_reason(finding: Finding) -> bool:
+    """Whether a client's message does not say why it has failed. Vault gives the same answer to all that it denies."""
+    return is_unexplained(finding.remedy) or finding.code == "VLT-DENY"
 
 
 def _is_repeated_complaint(line: str) -> bool:
@@ -204,7 +215,7 @@ def _add_error(
     log_key = min(new_lines, key=lambda each: min(map(line_level, new_lines[each])))
     pod_namespace, pod_name, container = log_key.split("/")
     error = quote(find_main_error(new_lines[log_key]))
-    changes = {"cause": f"{finding.cause.rstrip('.:')}. {introduction.format(pod=pod_name)}: {error}"}
+    changes = {"cause": f"{finding.cause.rstrip('.:!')}. {introduction.format(pod=pod_name)}: {error}"}
     if is_unexplained(finding.remedy) or finding.remedy.startswith(INSTRUCTION):
         again = " Then deploy again." if finding.code == "JOB-BACKOFF" else ""
         changes["remedy"] = f"{NO_REMEDY} Check the lines around this error in the log of {pod_name}.{again}"

@@ -23,12 +23,15 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Object
 
 #: codes of findings whose evidence is the end of a client's log
-_CLIENT_FAILURES = frozenset({"JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-STALLED", "VLT-DENY"})
+_CLIENT_FAILURES = frozenset(
+    {"FAB-BLOCK", "FAB-POLICY", "JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-STALLED", "VLT-DENY"}
+)
 #: the API server is the client of webhooks [apiserver: NewCallWebhookError]
 _WEBHOOK_CALL = re.compile(r"\bcall(?:ing)? webhook\b")
 #: a host with a port, or in a URL
 _SERVER = re.compile(r"(?<=://)\w[\w.-]*|(?<![\w.-])(?:[a-z][\w.-]*|\d+(?:\.\d+){3})(?=(?::| port )\d{2,5}\b)")
 _PORT_OR_URL = re.compile(r"://| port \d|(?<!\d\d):\d\d|\.\d+:\d\d|[a-z]\d+:\d\d")
+_DATABASE = re.compile(r"couchdb|mariadb|mongo|mysql|postgres")
 _WORD = re.compile(r"[a-z][a-z0-9-]+")
 
 
@@ -74,14 +77,26 @@ def _list_routed_services(snapshot: ClusterSnapshot, hosts: Iterable[str]) -> li
 
 
 def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Object]:
-    """The ready pods that a failing client names, by their address or else by the name of their Service. A Job that names no
-    host works with the other pods in its namespace."""
+    """The ready pods that a failing client names, by their address, their Service or their program. A Job that names no host works
+    with the other pods in its namespace."""
     hosts = _list_named_hosts(snapshot, finding)
-    if _is_job(snapshot, finding) and not hosts:
+    if hosts:
+        return list_ready_pods(
+            snapshot, list_named_services(snapshot, finding) + _list_routed_services(snapshot, hosts)
+        )
+    if _is_job(snapshot, finding):
         return _list_serving_pods(snapshot, finding.namespace)
-    if not hosts and is_unexplained(finding.remedy):
-        return find_mentioned_servers(snapshot, read_complaint(snapshot, finding, "").pod or {}, finding.evidence)
-    return list_ready_pods(snapshot, list_named_services(snapshot, finding) + _list_routed_services(snapshot, hosts))
+    client = read_complaint(snapshot, finding, "").pod or {}
+    servers = find_mentioned_servers(snapshot, client, finding.evidence) if is_unexplained(finding.remedy) else []
+    return servers or _find_databases(snapshot, client)
+
+
+def _find_databases(snapshot: ClusterSnapshot, client: Object) -> list[Object]:
+    """The ready databases in a client's namespace whose drivers are in its log. Their errors rarely have an address."""
+    products = set(_DATABASE.findall(" ".join(_list_log_lines(snapshot, client)).lower()))
+    servers = _list_serving_pods(snapshot, namespace(client)) if products else []
+    images = ((pod, " ".join(str(entry.get("image")) for _, entry in containers(pod))) for pod in servers)
+    return [pod for pod, image in images if any(product in image for product in products)]
 
 
 def find_mentioned_servers(snapshot: ClusterSnapshot, pod: Object, lines: Iterable[str]) -> list[Object]:

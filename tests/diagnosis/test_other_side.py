@@ -328,3 +328,53 @@ def test_name_server_explains_a_failed_lookup_of_java(host, is_cause):
     server = build.program_with_replica_set("coredns", "kube-system", "coredns:1")
     logs = {**client["logs"], "kube-system/coredns-6d4b-1/coredns": (f"[ERROR] plugin/errors: 2 {host}. A: odd",)}
     assert ("odd" in describe_cluster(build.merge(client["objects"], server), logs=logs)) == is_cause
+
+
+@pytest.mark.parametrize(("message", "is_quoted"), [("no result after 120 s", True), ("odd input", False)])
+def test_any_server_warning_explains_a_client_that_gives_up(message, is_quoted):
+    description = describe_client((f"ERROR: {message}",), ("2025-12-31 23:50:01 WARN odd queue",))
+    assert ("odd queue" in description) == is_quoted
+
+
+def test_repeated_error_of_vault_explains_its_denial():
+    client_log = ("URL: PUT http://server:80/v1/auth/vault/login", "* permission denied")
+    server_log = ("2025-12-31 23:50:01 ERROR odd reviewer", "2025-12-31 23:55:01 ERROR odd reviewer")
+    assert "odd reviewer" in describe_client(client_log, server_log)
+
+
+def test_orderer_explains_why_its_policy_rejects_an_update():
+    client_log = ("Error: got unexpected status: BAD_REQUEST -- error authorizing update: error validating DeltaSet: policy for [Group] /Channel not satisfied",)  # fmt: skip
+    description = describe_client(client_log, ("2025-12-31 23:59:29 ERROR odd MSP",))
+    assert "policies reject" in description and "odd MSP" in description
+
+
+@pytest.mark.parametrize(("image", "is_quoted"), [("postgres:16", True), ("mysql:8", False)])
+def test_database_is_found_by_its_clients_driver(image, is_quoted):
+    client = build.crashing("org.postgresql.util.PSQLException: An I/O error occurred")
+    logs = {"org/db-1-6d4b-1/db-1": ("2025-12-31 23:59:28 FATAL: odd limit",)}
+    cluster = build.with_other_objects(client, build.program("db-1", "org", image), logs)
+    assert ("odd limit" in describe_cluster(**cluster)) == is_quoted
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "Transaction was not mined within 50 blocks, please make sure your transaction was properly sent.",
+        "the map is full, please consider resizing it.",
+        'no handler for route "signer/a". route entry found, but backend is nil.',
+    ],
+)
+def test_message_without_a_definite_fix_has_no_remedy(message):
+    assert NO_REMEDY in describe_client((f"Error: {message}",), ())
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ("DEBUG Received Wire DISCONNECT (0x04 TOO_MANY_PEERS) from peer", "TOO_MANY_PEERS"),
+        ("WARN Usage rate is 99.8% which is beyond the configured <max-disk-usage>", "its volume is full"),
+    ],
+)
+def test_running_node_gives_the_reason_for_missing_peers(line, cause):
+    node = build.running_node(*[f"2025-12-31 23:59:2{second} {line}" for second in (1, 2)], "ERROR odd index")
+    assert cause in describe_cluster(**node, checks=(NO_PEERS,))
