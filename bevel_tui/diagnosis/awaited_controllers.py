@@ -119,7 +119,7 @@ _NOT_CONNECTED = re.compile(r"connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|n
 #: client-go: a program does not receive the changes of objects, or cannot become the leader
 _NO_UPDATES, _NO_LEASE = "failed to list", "resource lock"
 #: errors that keep a node's agent from forwarding traffic. kube-proxy applies all of its rules at once, or none
-_STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed")
+_STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed", "route", "Route")
 #: the kubelet does not get a Secret or ConfigMap from the API server
 _UNSYNCED = re.compile(r"failed to sync (?:secret|configmap) cache")
 _CONNECTIONS = frozenset({"POD-CONNECT", "POD-RESOLVE", "VLT-NET"})

@@ -134,7 +134,7 @@ OPTIONS: tuple[Statement, ...] = (
 
 #: what follows the name
 _IS_MISSING = _any(
-    r"does(?: not|n't) exist",
+    r"does(?: not|n't) exist(?! in \[)",
     r"(?:(?:is|was|are|were) )?(?:not found|missing|not present)",
     r"is not (?:loaded|registered|installed|configured|defined)",
     r"(?:cannot|could not) be found",

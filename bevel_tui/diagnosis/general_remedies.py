@@ -457,7 +457,7 @@ KINDS: tuple[ErrorKind, ...] = (
     _k(r"\breferenced (?:cluster)?issuer .*\bready\b", "Check the issuer's status to find the reason (kubectl get issuers,clusterissuers -A)."),
     _k(r"\bpod security polic(?:y|ies)\b|\bno providers available to validate pod\b", "No PodSecurityPolicy allows the pod. Grant the pod's ServiceAccount access to a policy that allows the pod."),
     # keys and certificates, which `match_error_phrases` leaves out
-    _k(r"(?P<file>/[\w./-]*\b(?:msp|tls|certs?|signcerts)\b[\w./-]*)[\"']?: no such file or directory", "One of the network's Secrets must provide {file}. Check that the Secret exists and contains this file (for the MSP: the certificate). If it contained the file before, restore the Secret from a backup."),
+    _k(r"(?P<file>/[\w./-]*\b(?:msp|tls|certs?|signcerts)\b[\w./-]*)[\"']?: no such file or directory", "A Secret must provide {file}. Compare this path with the Secret's mount path and keys (for the MSP: the certificate), and correct the path if it differs. If the Secret contained the file before, restore the Secret from a backup."),
     # Python: messages begin with the wrong value
     _k(r"(?:^|[:=] )(?:''|\"\") (?:is not|does not|cannot|must)", "The program was given an empty value. Specify a value in the chart's values."),
     # JDBC drivers: the URL has no name of a database

@@ -38,6 +38,8 @@ _REASONS = {"CreateContainerConfigError", "CreateContainerError"}
 _MISSING = re.compile(r'(?P<kind>secret|configmap) "(?P<name>[^"]+)" not found', re.IGNORECASE)
 _KEY = re.compile(r"couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?P<ref>\S+)", re.IGNORECASE)
 _KINDS = {"secret": "Secret", "configmap": "ConfigMap"}
+#: remedy for a missing object outside the networks, which neither their plans nor their backups have
+_OTHER_PROGRAM = "Find the object in the program's installation guide. Apply the manifest that has it, or check the controller that creates it."
 
 
 def configuration_error(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -69,6 +71,8 @@ def _configuration_finding(
             "Deploy the release that creates it (see `produces` in the output of bevel-tui plan). If it existed before, restore it from a backup "
             "(bevel-tui restore)."
         )
+        if not snapshot.covers(pod_namespace):
+            remedy = _OTHER_PROGRAM
         command = kubectl(pod_namespace, f"get {kind.lower()}")
         waits = may_come(pending, kind, missing["name"], pod_namespace)
         blames = (f"{kind}/{pod_namespace}/{missing['name']}",)

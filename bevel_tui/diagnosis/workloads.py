@@ -385,6 +385,12 @@ class Call(NamedTuple):
                 f"the certificate for webhook {hook}{config} has expired ({reason})",
                 "Renew the certificate and the caBundle.",
             )
+        if "insecure algorithm" in message:
+            return Call(
+                "WH-TRUST",
+                f"the API server rejects the signature algorithm of the certificate for webhook {hook}{config}: {reason}",
+                "Renew the webhook's certificate with a SHA-256 signature.",
+            )
         if "unknown authority" in message:
             return Call(
                 "WH-TRUST",

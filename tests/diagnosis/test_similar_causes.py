@@ -433,3 +433,20 @@ def test_image_that_may_not_be_pulled_is_called_missing():
 def test_nodes_without_free_storage_need_more_of_it():
     objects = build.unscheduled("0/1 nodes are available: 1 node(s) did not have enough free storage.")
     assert "Add storage to a node" in describe_cluster(build.merge(objects))
+
+
+def test_weak_signature_of_a_webhook_needs_no_other_ca():
+    error = 'x509: certificate signed by unknown authority (possibly because of "x509: insecure algorithm SHA1-RSA")'
+    description = describe_cluster(build.merge(build.refused_pods(f'failed calling webhook "hook": {error}')))
+    assert "SHA-256" in description and "caBundle" not in description
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "failed to set interface flannel.1 to UP state: address already in use",
+        'the name must be in the list of dnsNames or ipAddresses: "a.example.test" does not exist in [b.example.test]',
+    ],
+)
+def test_familiar_phrase_about_another_thing_has_no_remedy(message):
+    assert NO_REMEDY in describe_cluster(**build.crashing(f"Error: {message}"))

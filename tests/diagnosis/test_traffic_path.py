@@ -81,3 +81,16 @@ def test_each_program_in_a_namespace_has_its_log_read():
     logs = {"kube-system/kube-proxy-x7k2p/kube-proxy": ("ERROR Failed to execute iptables-restore",)}
     objects = build.merge(build.behind_gateway(), *agents)
     assert "iptables-restore" in describe_cluster(objects, logs=logs, checks=(CONNECTION_REFUSED,))
+
+
+def test_failed_route_of_a_ready_plugin_explains_the_backend():
+    objects = build.merge(build.behind_gateway(), build.ready_agent("kube-flannel", "kube-flannel", "flannel"))
+    logs = {"kube-flannel/kube-flannel-x7k2p/kube-flannel": ("ERROR failed to add vxlanRoute: odd range",)}
+    assert "odd range" in describe_cluster(objects, logs=logs, checks=(NO_BACKEND,))
+
+
+def test_missing_secret_of_a_plugin_is_in_no_backup():
+    objects = build.merge(build.behind_gateway(), build.ready_agent("cilium", "kube-system", "cilium"))
+    waiting = {"reason": "CreateContainerConfigError", "message": 'secret "keys" not found'}
+    objects["Pod"][-1]["status"]["containerStatuses"][0] |= {"ready": False, "state": {"waiting": waiting}}
+    assert "installation guide" in describe_cluster(objects, checks=(NO_BACKEND,))
