@@ -359,7 +359,8 @@ def choose_programs(workloads: Mapping[str, Object], wait: Wait) -> tuple[str, .
     """Return the keys of the workloads that can act, from whole objects by key. They have the role, and most of the parts of the
     requested name."""
     if wait.role == CONTROL_PLANE:
-        return tuple(key for key, pod in workloads.items() if key.startswith("Pod/") and labels(pod).get("component") == wait.program)  # fmt: skip
+        pod_keys = (key for key in workloads if key.startswith("Pod/"))
+        return tuple(key for key in pod_keys if labels(workloads[key]).get("component") == wait.program)
     parts = {part for part in re.split(r"[^a-z0-9]+", wait.program.lower()) if part and not _GENERIC.fullmatch(part)}
     scores: dict[str, int] = {}
     for key, workload in workloads.items():
@@ -374,7 +375,18 @@ def choose_programs(workloads: Mapping[str, Object], wait: Wait) -> tuple[str, .
     if wait.role == "driver" and parts and not best:
         # products such as Longhorn and Rook install their drivers themselves, once their manager runs
         return tuple(key for key, workload in workloads.items() if parts <= set(name(workload).split("-")))
-    return tuple(key for key, score in scores.items() if score == best and (best or not parts or wait.role in _ONLY))
+    programs = [key for key, score in scores.items() if score == best and (best or not parts or wait.role in _ONLY)]
+    if wait.role == "driver":  # storage systems such as LINSTOR have an agent on each node besides their driver
+        programs += [
+            key for key, workload in workloads.items() if key not in programs and _is_failing_agent(workload, parts)
+        ]
+    return tuple(programs)
+
+
+def _is_failing_agent(workload: Object, name_parts: set[str]) -> bool:
+    """Whether a DaemonSet has one of these parts in its name, and pods that are not ready."""
+    is_incomplete = (status(workload).get("numberReady") or 0) < (status(workload).get("desiredNumberScheduled") or 0)
+    return is_incomplete and not name_parts.isdisjoint(name(workload).split("-"))
 
 
 def _describe_workload(workload: Object) -> str:

@@ -134,7 +134,7 @@ OPTIONS: tuple[Statement, ...] = (
 
 #: what follows the name
 _IS_MISSING = _any(
-    r"does(?: not|n't) exist(?! in \[)",
+    r"does(?: not|n't) exist",
     r"(?:(?:is|was|are|were) )?(?:not found|missing|not present)",
     r"is not (?:loaded|registered|installed|configured|defined)",
     r"(?:cannot|could not) be found",
@@ -388,7 +388,7 @@ STATEMENTS: tuple[Statement, ...] = (
     Statement(
         _compile(
             _what(
-                r"\b(?:insufficient|not enough|no enough|no) (?:free |available |disk |ip )*(?:space|capacity|storage|nodes|addresses|ips?)\b",
+                r"\b(?:insufficient|not enough|no enough|no) (?:free |available |disk |ip )*(?:space|capacity|storage|addresses|ips?)\b",
                 r"(?<!message )\b(?:larger|greater) than (?:the )?max\w*",
             )
         ),

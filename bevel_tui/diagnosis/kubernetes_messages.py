@@ -326,6 +326,7 @@ MEANINGS: tuple[Meaning, ...] = (
     # ---- Flux: source-controller, helm-controller; go-git; kustomize
     _m("flux", r"knownhosts: key (?:mismatch|is unknown)", "FLUX-NOTREADY", "{message}", "Verify the Git server's host key with the server's administrator. Then update known_hosts in the GitRepository's Secret."),
     _m("flux", r"couldn't find remote ref|reference not found", "FLUX-NOTREADY", "{message}", "Set spec.ref in the GitRepository to a branch or tag that exists, or push the missing branch or tag."),
+    _m("flux", r"chart\.metadata\.version \S+ is invalid", "FLUX-NOTREADY", "{message}", "Give the chart a semantic version in its Chart.yaml, or use a tag of the source that has one."),
     _m("flux", r"invalid chart reference", "FLUX-NOTREADY", "{message}", "Compare the chart's path or name and its version in the HelmRelease (spec.chart.spec) with the contents of the chart source."),
     _m("flux", r"kustomiz.*no such file or directory", "FLUX-NOTREADY", "{message}", "Commit the missing file or folder, or correct its path in kustomization.yaml or in the Kustomization (spec.path)."),
     _m("flux", r"already registered id", "FLUX-NOTREADY", "{message}", "Search the output of helm template, or the resources in kustomization.yaml, for the object in the message: it is there twice. Remove the duplicate from the chart, its values or the resources."),

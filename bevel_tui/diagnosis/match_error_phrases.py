@@ -90,6 +90,8 @@ _SETTING = re.compile(
 )
 #: settings that disable a protection, and messages that offer a choice of settings
 _UNSAFE, _CHOICE = re.compile(r"insecure|unsafe", re.IGNORECASE), re.compile(r"\beither\b", re.IGNORECASE)
+#: a database has the setting that its client reports, and a failed system call is the cause of the errors after it
+_OTHER_CAUSE = re.compile(r"SQLException: |\bfailed with error \d+; ")
 _CLAUSES = re.compile(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|code=)")
 
 
@@ -105,7 +107,7 @@ def derive_option(complaint: Complaint) -> Remedy | None:
 def derive_from_statement(complaint: Complaint) -> Remedy | None:
     """Return the remedy for the innermost clause that states something about a thing with a name."""
     message = complaint.finding.cause.partition(": ")[2] or complaint.text
-    if not states_problem(unify_numbers(message)):
+    if not states_problem(unify_numbers(message)) or _OTHER_CAUSE.search(message):
         return None
     reporter: Reporter | None = None
     for statement, what in find_statements(message):

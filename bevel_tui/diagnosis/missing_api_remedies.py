@@ -145,7 +145,7 @@ def derive_definition(complaint: Complaint) -> Remedy | None:
 #: objects that the API server or a program does not find, with their kind: `secrets "x" not found`, `RuntimeClass "x" not found`,
 #: `no PriorityClass with name x was found`, `service 'org/x' does not exist`
 _MISSING = re.compile(
-    r"\b(?P<kind>[A-Za-z]+)(?:\.[a-z][\w-]*)*:? \\?[\"'`](?P<name>[\w./:@-]+)\\?[\"'`] (?:(?:is|was) )?(?:not found|does not exist|doesn't exist)"
+    r"\b(?P<kind>[A-Za-z]+)(?:\.[a-z][\w-]*)*:? \\?[\"'`](?P<name>[\w./:@-]+)\\?[\"'`] (?:(?:is|was) )?(?:not found|does not exist(?! in \[)|doesn't exist)"
     r"|\bno (?P<other_kind>\w+)(?: resource)? with name \\?[\"'`]?(?P<other_name>[\w./-]+?)\\?[\"'`]? (?:was )?(?:found|exists)"
 )
 #: kinds whose names are similar, and how they are referred to

@@ -378,3 +378,13 @@ def test_message_without_a_definite_fix_has_no_remedy(message):
 def test_running_node_gives_the_reason_for_missing_peers(line, cause):
     node = build.running_node(*[f"2025-12-31 23:59:2{second} {line}" for second in (1, 2)], "ERROR odd index")
     assert cause in describe_cluster(**node, checks=(NO_PEERS,))
+
+
+@pytest.mark.parametrize(("agent", "is_cause"), [("rbd-agent", True), ("other-agent", False)])
+def test_failing_agent_of_a_storage_system_explains_its_claim(agent, is_cause):
+    objects = build.unprovisioned_by_ceph("Not enough available nodes")
+    message = "Waiting for the external provisioner 'rook-ceph.rbd.csi.ceph.com'"
+    objects["Event"].insert(0, build.normal_event("ExternalProvisioning", message, "PersistentVolumeClaim/data-node-0"))
+    logs = {f"agents/{agent}-x7k2p/{agent}": ("ERROR odd module",)}
+    description = describe_cluster(build.merge(objects, build.crashing_agent(agent, "agents", "agent:1")), logs=logs)
+    assert ("odd module" in description) == is_cause and "free capacity" not in description

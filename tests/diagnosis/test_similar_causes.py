@@ -445,7 +445,9 @@ def test_weak_signature_of_a_webhook_needs_no_other_ca():
     "message",
     [
         "failed to set interface flannel.1 to UP state: address already in use",
-        'the name must be in the list of dnsNames or ipAddresses: "a.example.test" does not exist in [b.example.test]',
+        'dnsNames or ipAddresses: "a.example.test" does not exist in [b.example.test]',
+        "java.sql.SQLException: Plugin 'mysql_native_password' is not loaded",
+        "preallocating ./ibdata1 failed with error 95; Unknown/unsupported storage engine: InnoDB",
     ],
 )
 def test_familiar_phrase_about_another_thing_has_no_remedy(message):
