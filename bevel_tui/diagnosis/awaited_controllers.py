@@ -1,6 +1,6 @@
 """Programs for which other objects wait: schedulers, storage drivers, controllers.
 
-Kubernetes reports nothing if such a program does not run: the objects only wait. `find_waits` names the program that should
+Kubernetes reports nothing if such a program does not run: the objects only wait. `waiting_objects` names the program that should
 act. The collection of snapshots searches the whole cluster for these programs, and stores each result as an object of kind
 `ACTOR` (`build_actor`). `find_program` returns it to the rules.
 """
@@ -8,31 +8,20 @@ act. The collection of snapshots searches the whole cluster for these programs, 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from bevel_tui.diagnosis.autoscaling import ANSWERING, waits_for_node
-from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.check_outcomes import is_unreached_address, is_unreached_backend
-from bevel_tui.diagnosis.failed_connections import FailedLookup, read_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
-    age,
     condition,
-    events_about,
     find_selected,
-    has_ended,
     has_ready_condition,
     labels,
     match_labels,
-    mounted_objects,
     name,
     namespace,
-    owner_of,
     selects,
     status,
 )
-from bevel_tui.records.external_dns_annotations import announced
-from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Object, object_key
 
 ACTOR = "Actor"
@@ -80,6 +69,8 @@ _GENERIC = re.compile(
 )
 #: roles of which a cluster mostly has one program, whatever name the object requests
 _ONLY = frozenset({"autoscaler", "balancer", "cloud", "issuer", "names", "records", "network"})
+#: roles of programs that networks need all the time, although no object shows that it waits for them
+_SERVING = ("ingress", "records")
 
 
 class Wait(NamedTuple):
@@ -93,268 +84,6 @@ class Wait(NamedTuple):
     subject: str = ""
 
 
-#: seconds for which these objects may wait
-_PATIENCE = 60.0
-#: seconds after which a node that an autoscaler has requested should have started
-_NODE_START = 180.0
-_DEFAULT_SCHEDULER = (None, "", "default-scheduler")
-#: roles of programs that networks need all the time, although no object shows that it waits for them
-_SERVING = ("ingress", "records")
-#: programs that serve these routes [emissary: python/ambassador]
-_MAPPINGS, _MAPPING_PROGRAMS = ("Mapping", "TCPMapping"), "ambassador emissary edge stack"
-#: message of the volume controller while it waits for a driver [kubernetes: pkg/controller/volume/persistentvolume]
-_EXTERNAL = re.compile(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]")
-#: lookups that the name server does not answer [Go: net/dnsclient]
-_SERVER_FAILURE = re.compile(r"server misbehaving|(?:read|write) udp ")
-#: connections whose packets are lost, and the codes of findings that quote them
-_NO_ANSWER = re.compile(r"i/o timeout|timed out|no route to host|network is unreachable", re.IGNORECASE)
-#: the last two labels in the address with which the finding of a check begins. The names of its peers mostly end with them
-_DOMAIN = re.compile(r"(?:\w+://)?[\w.-]+?(?P<domain>\.[\w-]+\.[a-z]+)[:/]")
-#: cainjector writes the caBundle for this webhook
-_UNTRUSTED_WEBHOOK = re.compile(r"webhook\.cert-manager\.io.*signed by unknown authority")
-#: words in the errors with which cert-manager fails to store a certificate. They may lack its name
-_STORING_ERROR = "Secret"
-#: a connection that was not made, in the message of any failing container
-_NOT_CONNECTED = re.compile(r"connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host", re.IGNORECASE)
-#: client-go: a program does not receive the changes of objects, or cannot become the leader
-_NO_UPDATES, _NO_LEASE = "failed to list", "resource lock"
-#: errors that keep a node's agent from forwarding traffic. kube-proxy applies all of its rules at once, or none
-_STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed", "route", "Route")
-#: the kubelet does not get a Secret or ConfigMap from the API server
-_UNSYNCED = re.compile(r"failed to sync (?:secret|configmap) cache")
-_CONNECTIONS = frozenset({"POD-CONNECT", "POD-RESOLVE", "VLT-NET"})
-#: errors of volumes in which a CSI driver is involved
-_DRIVER_CALL = re.compile(r"rpc error|\bcsi|NodeID|timed out", re.IGNORECASE)
-#: codes of missing or wrong names, and of pods and nodes without a network
-_NAMES = frozenset({"DNS-RECORD", "DNS-WRONG", "DNS-EXTERNAL"})
-_NETWORKS = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
-
-
-def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Wait]:
-    """Yield the waiting objects of a cluster with the programs that should act, according to the objects and to the findings
-    about them."""
-    for pod in snapshot.of("Pod"):
-        spec = pod.get("spec") or {}
-        if has_ended(pod) or spec.get("nodeName") or not _is_old(snapshot, pod):
-            continue
-        refusal = condition(pod, "PodScheduled") or {}
-        refused_for = age(snapshot, refusal.get("lastTransitionTime"))
-        if waits_for_node(snapshot, pod):
-            if refused_for >= _NODE_START:
-                yield Wait(_key("Pod", pod), "autoscaler")
-        elif refusal.get("reason") == "Unschedulable" and refused_for >= ANSWERING and not _is_held(spec):
-            yield Wait(_key("Pod", pod), "autoscaler")  # its log may say why it adds no node
-        for gate in spec.get("schedulingGates") or ():
-            yield Wait(_key("Pod", pod), "gate", str(gate.get("name")))
-        if spec.get("schedulerName") not in _DEFAULT_SCHEDULER:
-            yield Wait(_key("Pod", pod), "scheduler", str(spec["schedulerName"]))
-        elif not refusal:
-            yield from _wait_for_leader(_key("Pod", pod), "kube-scheduler")
-    for claim in snapshot.of("PersistentVolumeClaim"):
-        if status(claim).get("phase") == "Pending" and _is_old(snapshot, claim):
-            for event in reversed(events_about(snapshot, claim, "PersistentVolumeClaim")):
-                if match := _EXTERNAL.search(str(event.get("message"))):
-                    yield Wait(_key("PersistentVolumeClaim", claim), "driver", match["driver"])
-                    break
-    for service in snapshot.of("Service"):
-        spec = service.get("spec") or {}
-        has_address = (status(service).get("loadBalancer") or {}).get("ingress")
-        if spec.get("type") == "LoadBalancer" and not has_address and _is_old(snapshot, service):
-            yield Wait(_key("Service", service), "balancer", str(spec.get("loadBalancerClass") or ""))
-    for kind in ("StatefulSet", "Deployment"):
-        for workload in snapshot.of(kind):
-            if _has_no_pods(snapshot, workload):
-                yield from _wait_for_leader(_key(kind, workload), "kube-controller-manager")
-    yield from _find_waits_behind(snapshot, tuple(findings))
-    yield from _find_unserved_objects(snapshot)
-
-
-def _wait_for_leader(key: str, component: str) -> Iterator[Wait]:
-    """Yield the waits for a part of the control plane, which is ready even if it has no access to the API server."""
-    yield from (Wait(key, CONTROL_PLANE, component, subject) for subject in (_NO_UPDATES, _NO_LEASE))
-
-
-def _has_no_pods(snapshot: ClusterSnapshot, workload: Object) -> bool:
-    """Whether a workload of a network should have pods by now, and has none."""
-    if (workload.get("spec") or {}).get("replicas") == 0 or not snapshot.covers(namespace(workload)):
-        return False
-    pods = find_selected(snapshot, "Pod", namespace(workload), match_labels(workload))
-    return not pods and _is_old(snapshot, workload)
-
-
-def _is_held(pod_spec: Mapping[str, Any]) -> bool:
-    """Whether a pod waits for a scheduler or controller of its own."""
-    return bool(pod_spec.get("schedulingGates")) or pod_spec.get("schedulerName") not in _DEFAULT_SCHEDULER
-
-
-def _find_unserved_objects(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the routes and Services of networks if a program with the role that they need has no ready pod."""
-    stopped_programs = [
-        workload for kind in PROGRAMS for workload in snapshot.of(kind) if has_stopped_serving(workload)
-    ]
-    words = [_describe_workload(workload) for workload in stopped_programs]
-    if any(ROLES["records"].pattern.search(text) for text in words):
-        yield from (
-            Wait(_key("Service", service), "records") for service in snapshot.of("Service") if announced(service)
-        )
-    if any(ROLES["ingress"].pattern.search(text) for text in words):
-        for route, controller in _list_routes(snapshot):
-            yield Wait(route, "ingress", controller)
-
-
-def has_stopped_serving(workload: Object) -> bool:
-    """Whether a workload may serve the routes or DNS records of networks, and none of its pods is ready."""
-    workload_status = status(workload)
-    is_stopped = not (workload_status.get("readyReplicas") or workload_status.get("numberReady"))
-    text = _describe_workload(workload)
-    return is_stopped and any(ROLES[role].pattern.search(text) for role in _SERVING)
-
-
-def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, str]]:
-    """Yield the keys of the networks' routes with the names of their controllers."""
-    classes = {name(entry): str((entry.get("spec") or {}).get("controller")) for entry in snapshot.of("IngressClass")}
-    for kind in ("Ingress", *_MAPPINGS):
-        for route in snapshot.of(kind):
-            controller = classes.get(str((route.get("spec") or {}).get("ingressClassName")), "")
-            if kind in _MAPPINGS:
-                controller = _MAPPING_PROGRAMS
-            if controller and snapshot.covers(namespace(route)):
-                yield _key(kind, route), controller
-
-
-def _find_waits_behind(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> Iterator[Wait]:
-    """Yield the waits that only findings show: for routes, certificates, DNS records and networks."""
-    hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
-    classes = {name(entry): str((entry.get("spec") or {}).get("controller")) for entry in snapshot.of("IngressClass")}
-    for route in snapshot.of("Ingress"):
-        controller = classes.get(str((route.get("spec") or {}).get("ingressClassName")))
-        if controller and hosts & {str(rule.get("host")) for rule in (route.get("spec") or {}).get("rules") or ()}:
-            yield Wait(_key("Ingress", route), "ingress", controller)
-    for finding in findings:
-        yield from _find_waits_for_agents(snapshot, finding)
-        if finding.code == "TLS-MISSING":
-            yield Wait(_finding_key(finding), "issuer")
-        elif any(map(_UNTRUSTED_WEBHOOK.search, finding.evidence)):
-            yield Wait(_finding_key(finding), "issuer", "cainjector")
-        elif finding.code == "POD-RESOLVE" and any(map(_SERVER_FAILURE.search, finding.evidence)):
-            yield Wait(_finding_key(finding), "names")
-        elif finding.code == "POD-RESOLVE":
-            names = (key.removeprefix("Host//") for key in finding.blames if key.startswith("Host//"))
-            yield from (Wait(_finding_key(finding), "names", subject=host) for host in names)
-        elif finding.code == "LEDGER-PEERS" and (address := _DOMAIN.match(finding.cause)):
-            yield Wait(_finding_key(finding), "names", subject=address["domain"])  # a node may not log failed lookups
-        elif (lookup := find_failed_lookup(finding)) and lookup.host:
-            yield Wait(_finding_key(finding), "names", subject=lookup.host)
-        elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.cause:
-            yield Wait(_finding_key(finding), "cloud")
-        elif finding.code in _NETWORKS:
-            yield Wait(_finding_key(finding), "network")
-    if any(map(is_unreached_address, findings)):
-        for service in snapshot.of("Service"):
-            if has_balancer_address(service) and snapshot.covers(namespace(service)):
-                yield Wait(_key("Service", service), "balancer", str(service["spec"].get("loadBalancerClass") or ""))
-    if any(finding.code in _NAMES for finding in findings):
-        services = [service for service in snapshot.of("Service") if announced(service)]
-        yield from (Wait(_key("Service", service), "records") for service in services)
-        if not services:  # external-dns also reads the hosts of routes
-            domains = (finding for finding in findings if finding.kind == "Domain")
-            yield from (Wait(_finding_key(domain), "records") for domain in domains)
-
-
-def find_failed_lookup(finding: Finding) -> FailedLookup | None:
-    """Return the query to the cluster's DNS that has failed. Nodes resolve the names of registries and volumes themselves."""
-    is_in_container = finding.kind in {"Job", "Pod"} and BY_CODE[finding.code].group not in {"images", "storage"}
-    return read_failed_lookup(finding.cause) if is_in_container else None
-
-
-def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
-    """Yield the pods that wait for the Secret of one of cert-manager's Certificates, and these Certificates if they are signed.
-
-    `related` has the objects of cert-manager by kind.
-    """
-    certificates_by_secret = {
-        f"Secret/{namespace(certificate)}/{(certificate.get('spec') or {}).get('secretName')}": certificate
-        for certificate in related.get("Certificate", ())
-    }
-    signed = {
-        (namespace(request), owner_of(request))
-        for request in related.get("CertificateRequest", ())
-        if has_ready_condition(request)
-    }
-    for finding in findings:
-        for key in finding.blames if finding.kind == "Pod" else ():
-            certificate = certificates_by_secret.get(key)
-            if certificate is None:
-                continue
-            yield Wait(_finding_key(finding), "issuer", subject=name(certificate))
-            if (namespace(certificate), ("Certificate", name(certificate))) in signed:
-                yield Wait(_key("Certificate", certificate), "issuer", subject=_STORING_ERROR)
-
-
-def has_balancer_address(service: Object) -> bool:
-    """Whether a Service has a load balancer with an address."""
-    is_balancer = (service.get("spec") or {}).get("type") == "LoadBalancer"
-    return is_balancer and bool((status(service).get("loadBalancer") or {}).get("ingress"))
-
-
-def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:
-    """Yield the waits of the pods behind addresses and ledgers for the agents on their nodes, if traffic does not arrive."""
-    if any(map(_lacks_traffic, findings)):
-        for pod in suspects:
-            yield from _wait_for_traffic(pod)
-
-
-def _lacks_traffic(finding: Finding) -> bool:
-    return finding.code == "LEDGER-PEERS" or is_unreached_address(finding) or is_unreached_backend(finding)
-
-
-def _wait_for_traffic(pod: Object) -> Iterator[Wait]:
-    yield from (Wait(_key("Pod", pod), "traffic", subject=subject) for subject in (*_STALE_RULES, _NO_LEASE))
-
-
-def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Iterator[Wait]:
-    """Yield the waits of a failing pod for the programs that forward its traffic and mount its volumes."""
-    pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
-    if pod is None or finding.severity == "info":
-        return
-    is_unanswered = finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence))
-    lookup = find_failed_lookup(finding)
-    if is_unanswered or (lookup and lookup.is_unanswered) or _NOT_CONNECTED.search(finding.cause):
-        yield from _wait_for_traffic(pod)
-    if finding.code == "MOUNT-FAIL" and _UNSYNCED.search(finding.cause):
-        yield Wait(_key("Pod", pod), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
-    if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
-        for kind, mounted_name in mounted_objects(pod):
-            claim_spec = (snapshot.find(kind, namespace(pod), mounted_name) or {}).get("spec") or {}
-            storage_class = snapshot.find("StorageClass", None, claim_spec.get("storageClassName") or "")
-            if storage_class is not None:
-                volume = str(claim_spec.get("volumeName") or "")
-                yield Wait(_key("Pod", pod), "mounts", str(storage_class.get("provisioner")), subject=volume)
-
-
-def find_stopped_component(snapshot: ClusterSnapshot, component: str) -> tuple[str, ...]:
-    """The keys of the static pods of a control plane component. Empty if one of them is ready."""
-    pods = find_selected(snapshot, "Pod", "kube-system", {"component": component})
-    if any(has_ready_condition(pod) for pod in pods):
-        return ()
-    return tuple(_key("Pod", pod) for pod in pods)
-
-
-def _is_old(snapshot: ClusterSnapshot, obj: Object) -> bool:
-    return age(snapshot, (obj.get("metadata") or {}).get("creationTimestamp")) >= _PATIENCE
-
-
-def _key(kind: str, obj: Object) -> str:
-    return object_key(kind, namespace(obj), name(obj))
-
-
-def _finding_key(finding: Finding) -> str:
-    return object_key(finding.kind, finding.namespace, finding.name)
-
-
-# ---------------------------------------------------------------- programs
-
-
 def choose_programs(workloads: Mapping[str, Object], wait: Wait) -> tuple[str, ...]:
     """Return the keys of the workloads that can act, from whole objects by key. They have the role, and most of the parts of the
     requested name."""
@@ -366,7 +95,7 @@ def choose_programs(workloads: Mapping[str, Object], wait: Wait) -> tuple[str, .
     for key, workload in workloads.items():
         if key.startswith("Pod/") or (wait.role in NODE_AGENTS and not key.startswith("DaemonSet/")):
             continue
-        text = _describe_workload(workload)
+        text = describe_workload(workload)
         if wait.program and wait.program.lower() in text:
             scores[key] = len(parts) + 1
         elif ROLES[wait.role].pattern.search(text):
@@ -389,13 +118,29 @@ def _is_failing_agent(workload: Object, name_parts: set[str]) -> bool:
     return is_incomplete and not name_parts.isdisjoint(name(workload).split("-"))
 
 
-def _describe_workload(workload: Object) -> str:
+def describe_workload(workload: Object) -> str:
     """The words that identify a program: its names, images and arguments."""
     pod = ((workload.get("spec") or {}).get("template") or {}).get("spec") or {}
     words = [name(workload), namespace(workload) or "", *map(str, labels(workload).values())]
     for container in pod.get("containers") or ():
         words += [str(container.get("image") or ""), *map(str, container.get("args") or ())]
     return " ".join(words).lower()
+
+
+def has_stopped_serving(workload: Object) -> bool:
+    """Whether a workload may serve the routes or DNS records of networks, and none of its pods is ready."""
+    workload_status = status(workload)
+    is_stopped = not (workload_status.get("readyReplicas") or workload_status.get("numberReady"))
+    text = describe_workload(workload)
+    return is_stopped and any(ROLES[role].pattern.search(text) for role in _SERVING)
+
+
+def find_stopped_component(snapshot: ClusterSnapshot, component: str) -> tuple[str, ...]:
+    """The keys of the static pods of a control plane component. Empty if one of them is ready."""
+    pods = find_selected(snapshot, "Pod", "kube-system", {"component": component})
+    if any(has_ready_condition(pod) for pod in pods):
+        return ()
+    return tuple(object_key("Pod", namespace(pod), name(pod)) for pod in pods)
 
 
 def is_pod_of(pod: Object, workload: Object) -> bool:

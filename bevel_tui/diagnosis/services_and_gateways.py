@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import combinations
 
-from bevel_tui.diagnosis.awaited_controllers import ACTOR, find_program, has_balancer_address
+from bevel_tui.diagnosis.awaited_controllers import ACTOR, find_program
 from bevel_tui.diagnosis.cluster_rules import ready_addresses
 from bevel_tui.diagnosis.dependencies import backend_services
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding, may_come
@@ -29,6 +29,7 @@ from bevel_tui.diagnosis.object_fields import (
     status,
 )
 from bevel_tui.diagnosis.rollouts import is_rolling_out
+from bevel_tui.diagnosis.waiting_objects import has_balancer_address
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Object, Snapshot

@@ -19,15 +19,13 @@ from bevel_tui.diagnosis.awaited_controllers import (
     Wait,
     build_actor,
     choose_programs,
-    find_certificate_waits,
-    find_traffic_waits,
-    find_waits,
     is_pod_of,
 )
 from bevel_tui.diagnosis.controller_failures import is_failed_helper
 from bevel_tui.diagnosis.log_topics import find_topics
 from bevel_tui.diagnosis.object_fields import has_ready_containers, labels, match_labels, name, namespace, selects
 from bevel_tui.diagnosis.server_lookup import is_failed_webhook_call, is_failing_client, list_named_services
+from bevel_tui.diagnosis.waiting_objects import find_certificate_waits, find_traffic_waits, find_waits
 from bevel_tui.engine.snapshots.related_objects import list_objects, read_related_objects
 from bevel_tui.engine.snapshots.suspect_logs import (
     LogReader,
