@@ -3,6 +3,7 @@ lost volume."""
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 
@@ -106,27 +107,29 @@ _PROVISIONING = 10.0
 
 def _report_lost_claim(snapshot: ClusterSnapshot, claim: Object, event_messages: list[str]) -> Finding:
     """Report PVC-LOST. The volume is either deleted, or refers to another claim, which may only have another uid."""
-    volume = snapshot.find("PersistentVolume", None, (claim.get("spec") or {}).get("volumeName") or "")
-    holder = ((volume or {}).get("spec") or {}).get("claimRef")
-    cause = f"The claim {name(claim)} has lost its volume."
-    remedy = (
-        "Check whether the provider still has the disk. If so, create a new PersistentVolume for it. Otherwise, restore a backup of "
-        "the volume. Delete the claim and deploy again only if you have neither the disk nor a backup. In that case, the claim's data is lost."
-    )
-    if volume is not None and holder:
-        holder_key = f"{holder.get('namespace')}/{holder.get('name')}"
-        cause = f"The claim {name(claim)} has lost its volume: PersistentVolume {name(volume)} is bound to "
-        if holder_key == f"{namespace(claim)}/{name(claim)}":
-            cause += "an earlier claim with the same name."
-            remedy = (
-                "Remove uid and resourceVersion from the volume's claimRef. Keep the volume, because it has the data."
-            )
-        else:
-            cause += f"the claim {holder_key}."
-            remedy = "Find out which of the two claims the data belongs to, and give the other claim its own volume. Do not delete either claim before you have a backup."
+    volume = snapshot.find("PersistentVolume", None, (claim.get("spec") or {}).get("volumeName") or "") or {}
+    holder = (volume.get("spec") or {}).get("claimRef")
+    command = kubectl(namespace(claim), f"describe pvc {name(claim)}")
+    if not holder:
+        reason = ""
+        remedy = (
+            "Check whether the provider still has the disk. If so, create a new PersistentVolume for it. Otherwise, restore a backup of "
+            "the volume. Delete the claim and deploy again only if you have neither the disk nor a backup. In that case, the claim's data is lost."
+        )
+    elif (holder.get("namespace"), holder.get("name")) == (namespace(claim), name(claim)):
+        reason = f": PersistentVolume {name(volume)} is bound to an earlier claim with the same name"
+        # a claimRef without a uid is not enough for a claim that was bound before
+        remedy = "If the volume has this claim's data, set the uid in its claimRef to that of the claim."
+        patch = json.dumps({"spec": {"claimRef": {"uid": claim["metadata"].get("uid")}}}, separators=(",", ":"))
+        command = kubectl(None, f"patch persistentvolume {name(volume)} -p '{patch}'")
+    else:
+        reason = (
+            f": PersistentVolume {name(volume)} is bound to the claim {holder.get('namespace')}/{holder.get('name')}"
+        )
+        remedy = "Find out which of the two claims the data belongs to, and give the other claim its own volume. Do not delete either claim before you have a backup."
     return make_finding(
-        "PVC-LOST", snapshot, "PersistentVolumeClaim", claim, cause, remedy,
-        command=kubectl(namespace(claim), f"describe pvc {name(claim)}"), evidence=event_messages[-2:],
+        "PVC-LOST", snapshot, "PersistentVolumeClaim", claim, f"The claim {name(claim)} has lost its volume{reason}.", remedy,
+        command=command, evidence=event_messages[-2:],
     )  # fmt: skip
 
 

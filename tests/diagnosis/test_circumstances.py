@@ -2,6 +2,7 @@
 
 import pytest
 
+from bevel_tui.diagnosis.diagnose import diagnose
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.test_similar_causes import describe_cluster
 
@@ -100,12 +101,14 @@ def test_scaled_object_explains_a_workload_without_replicas(target, is_cause):
     assert ("minReplicaCount" in describe_cluster(build.merge(objects, {"Event": [event]}))) == is_cause
 
 
-@pytest.mark.parametrize(("holder", "advice"), [("data-node-0", "Remove uid"), ("other", "which of the two claims")])
+@pytest.mark.parametrize(
+    ("holder", "advice"), [("data-node-0", "patch persistentvolume disk"), ("other", "which of the two claims")]
+)
 def test_lost_claim_keeps_its_existing_volume(holder, advice):
     claim = {"metadata": build.meta("data-node-0"), "spec": {"volumeName": "disk"}, "status": {"phase": "Lost"}}
     volume = {"metadata": build.meta("disk", None), "spec": {"claimRef": {"namespace": "org", "name": holder}}}
-    description = describe_cluster(build.merge({"PersistentVolumeClaim": [claim], "PersistentVolume": [volume]}))
-    assert advice in description and "Delete the claim" not in description
+    (finding,) = diagnose(build.snapshot_of(PersistentVolumeClaim=[claim], PersistentVolume=[volume])).roots
+    assert advice in f"{finding.remedy} {finding.command}" and "Delete the claim" not in finding.remedy
 
 
 def test_closed_readiness_gate_has_its_controllers_reason():
