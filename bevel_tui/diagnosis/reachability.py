@@ -179,12 +179,26 @@ def _report_blocking_policies(snapshot: Snapshot, failure: Finding) -> Iterator[
             if finding := report_closed_peer_port(cluster, service):
                 yield finding
     elif may_be_lost_behind_gateway(failure):
-        for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
-            if (endpoint.cluster, endpoint.host) != (failure.cluster, failure.name) or not endpoint.gateway:
-                continue
-            for cluster, service in _list_node_services(snapshot, failure.cluster, endpoint.release):
-                if finding := report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service):
-                    yield finding
+        policies_by_host = _report_blocked_hosts(snapshot, failure.cluster)
+        failed_checks = (result for result in snapshot.checks if result.status == "failed")
+        failed_hosts = {host_of(result.target)[0] for result in failed_checks}
+        # if one of the blocked hosts answers, the policies are not enforced
+        if failure.name in policies_by_host and failed_hosts >= policies_by_host.keys():
+            yield policies_by_host[failure.name]
+
+
+def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Finding]:
+    """The policies that keep a cluster's gateway from the components, by their hosts."""
+    policies_by_host: dict[str, Finding] = {}
+    for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
+        cluster = snapshot.cluster(cluster_name)
+        if cluster is None or endpoint.cluster != cluster_name or not endpoint.gateway:
+            continue
+        service_name, _, place = endpoint.service.partition(":")[0].partition(".")
+        service = cluster.find("Service", place, service_name) or {}
+        if finding := report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service):
+            policies_by_host[endpoint.host] = finding
+    return policies_by_host
 
 
 def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
