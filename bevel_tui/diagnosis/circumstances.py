@@ -105,9 +105,8 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance 
     if not removals or finding.code == "POD-EVICT":
         return None
     count = sum(map(count_occurrences, removals))
-    sentence = (
-        f"{'An earlier pod was' if count == 1 else f'{count} earlier pods were'} removed ({_quote_event(removals[-1])})"
-    )
+    subject = "An earlier pod was" if count == 1 else f"{count} earlier pods were"
+    sentence = f"{subject} removed ({_quote_event(removals[-1])})"
     if removals[-1].get("reason") == "Preempted":
         advice = "To protect the pod from those with a higher priority, give it a higher PriorityClass."
         return Circumstance(sentence, f"{finding.remedy} {advice}")
@@ -165,11 +164,11 @@ def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Circumstan
 
 def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
     """The report of a node that has killed a process, for a container that was killed without exceeding its limit."""
-    shortages = _list_recent_events(snapshot, "Node", NODE_MEMORY)
-    if not shortages or finding.code not in {"POD-CRASH", "POD-INIT"} or not was_killed(pod := _find_pod(snapshot, finding)):  # fmt: skip
+    pod = _find_pod(snapshot, finding)
+    if finding.code not in {"POD-CRASH", "POD-INIT"} or not was_killed(pod):
         return None
     node_name = (pod.get("spec") or {}).get("nodeName")
-    for event in reversed(shortages):
+    for event in reversed(_list_recent_events(snapshot, "Node", NODE_MEMORY)):
         if _subject_of(event).get("name") == node_name:
             return Circumstance(
                 f"Node {node_name} has killed a process for lack of memory ({_quote_event(event)})",
@@ -194,7 +193,8 @@ def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Circumsta
         target = _DEACTIVATED.search(str(event.get("message")))
         if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
             scaler = f"ScaledObject {_subject_of(event).get('name')}"
-            return Circumstance(f"KEDA has scaled it down for {scaler}", f"Set minReplicaCount to 1 in {scaler}, or delete it.")  # fmt: skip
+            remedy = f"Set minReplicaCount to 1 in {scaler}, or delete it."
+            return Circumstance(f"KEDA has scaled it down for {scaler}", remedy)
     return None
 
 
