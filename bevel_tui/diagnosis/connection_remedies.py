@@ -148,8 +148,9 @@ def _describe_service(complaint: Complaint, service: Object, host: str, port: in
         )
     if complaint.cluster.knows("EndpointSlice") and not ready_addresses(complaint.cluster, place, service_name):
         return Remedy(
-            f"Service {place}/{service_name} has no ready pod. Repair its pods first.",
-            kubectl(place, "get pods -o wide"),
+            f"Service {place}/{service_name} has no ready pod. Repair its pods first. If they are ready, they lack a label of the "
+            "Service's selector. Their logs may show why, if the program sets this label itself.",
+            kubectl(place, "get pods,services -o wide --show-labels"),
         )
     if _is_external(host):
         return Remedy(

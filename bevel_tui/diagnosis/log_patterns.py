@@ -60,6 +60,7 @@ WORDS: tuple[LogPattern, ...] = (
     # Vault: http/sys_seal.go "Vault is sealed"; Bevel: shared/charts/bevel-vault-mgmt/templates/job.yaml
     _w("VLT-SEALED", r"vault is sealed|Unable to retrieve\. Http status: 503", "Vault is sealed", "Unseal Vault: vault operator unseal."),
     # vault-plugin-auth-kubernetes: path_login.go
+    _w("VLT-DENY", r"namespace not authorized err=failed to get namespace", "Vault cannot read the labels of its namespace, by which the role selects it", "Allow Vault's own ServiceAccount to get namespaces, or list the namespace in the role's bound_service_account_namespaces.", _VAULT),
     _w("VLT-DENY", r"(?P<other>namespace|service account name) not authorized", "its role in Vault does not allow its namespace or ServiceAccount", "Add the pod's namespace and ServiceAccount to the role: vault write auth/PATH/role/NAME bound_service_account_names=... bound_service_account_namespaces=... Job vault-kubernetes-job does this for Bevel's pods.", _VAULT),
     # Vault: command/server.go, with a transit seal
     _w("VLT-DENY", r"\* (?:permission denied|invalid token)", "the Vault that holds the key of its seal rejects its token", "Check the expiry and the policy of the seal's token in that Vault. Give the seal a valid periodic token that may encrypt and decrypt with the key, then restart the pod.", r"(?:parsing|configuring) seal"),

@@ -11,7 +11,7 @@ from typing import Any
 
 from bevel_tui.diagnosis.awaited_controllers import find_program, list_program_lines
 from bevel_tui.diagnosis.cluster_rules import ready_addresses
-from bevel_tui.diagnosis.failed_connections import states_failed_connection
+from bevel_tui.diagnosis.failed_connections import states_failed_connection, states_protocol_error
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.general_remedies import INSTRUCTION, NO_REMEDY, is_unexplained
 from bevel_tui.diagnosis.kubernetes_messages import is_bare_timeout
@@ -202,7 +202,7 @@ def _add_error(
     """Add the main error of the log with the gravest one. Lines that the finding already has do not count.
 
     A finding without a remedy then refers to this log instead of the client's. So does one with the client's own advice,
-    because the client does not know the reason.
+    because the client does not know the reason, and one with advice on the network, if the server was reached.
     """
     new_lines: LinesByLog = {}
     for log_key, lines in lines_by_log.items():
@@ -216,7 +216,8 @@ def _add_error(
     pod_namespace, pod_name, container = log_key.split("/")
     error = quote(find_main_error(new_lines[log_key]))
     changes = {"cause": f"{finding.cause.rstrip('.:!')}. {introduction.format(pod=pod_name)}: {error}"}
-    if is_unexplained(finding.remedy) or finding.remedy.startswith(INSTRUCTION):
+    has_connected = states_failed_connection(finding.cause) and states_protocol_error(error)
+    if has_connected or is_unexplained(finding.remedy) or finding.remedy.startswith(INSTRUCTION):
         again = " Then deploy again." if finding.code == "JOB-BACKOFF" else ""
         changes["remedy"] = f"{NO_REMEDY} Check the lines around this error in the log of {pod_name}.{again}"
         changes["command"] = kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100")

@@ -388,3 +388,24 @@ def test_failing_agent_of_a_storage_system_explains_its_claim(agent, is_cause):
     logs = {f"agents/{agent}-x7k2p/{agent}": ("ERROR odd module",)}
     description = describe_cluster(build.merge(objects, build.crashing_agent(agent, "agents", "agent:1")), logs=logs)
     assert ("odd module" in description) == is_cause and "free capacity" not in description
+
+
+@pytest.mark.parametrize(("server_error", "is_reached"), [("x509: odd key usage", True), ("odd index", False)])
+def test_tls_error_of_a_server_rules_out_the_network(server_error, is_reached):
+    client_log = ("Error: could not connect to server.org:80: context deadline exceeded",)
+    description = describe_client(client_log, (f"2025-12-31 23:59:29 ERROR {server_error}",))
+    assert server_error in description and ("network policies" in description) != is_reached
+
+
+def test_service_without_endpoints_may_select_no_ready_pod():
+    cluster = build_client(("Error: dial tcp server.other:80: connect: connection refused",), (), place="other")
+    cluster["objects"]["EndpointSlice"][0]["endpoints"] = []
+    assert "lack a label" in describe_cluster(**cluster)
+
+
+def test_vault_that_cannot_read_namespaces_needs_the_permission():
+    client_log = (
+        "URL: PUT http://vault:8200/v1/auth",
+        "* namespace not authorized err=failed to get namespace (code 403)",
+    )
+    assert "Vault's own ServiceAccount" in describe_client(client_log, ())
