@@ -4,10 +4,9 @@ They measure how well the program names what it has never met. The decisive mess
 a report about another program that uses the same service. Objects, checks and further log lines are reconstructed around them, and
 the words of a good answer are model-labelled.
 
-Rules have since been corrected for `mode-of-a-secret-volume-without-its-leading-zero`,
-`release-keeps-a-field-of-the-former-helm-operator`, `claim-outgrows-the-free-space-of-every-node` and
-`pull-policy-of-the-laptop-on-a-real-cluster`. docs/diagnosis.md has the result without these corrections. For a new measurement,
-move all faults to the modules of their subjects, and write new ones.
+Rules have since been corrected for `vault-may-not-read-the-labels-of-the-namespace`, `vault-may-not-label-its-pod-as-active` and
+`certificate-of-the-peer-is-for-servers-only`. docs/diagnosis.md has the result without these corrections. For a new measurement,
+replace all faults with new ones.
 """
 
 from __future__ import annotations
@@ -17,982 +16,621 @@ from typing import Any
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
 from tests.diagnosis.reported.builders import (
     NOW,
+    PENDING_GATEWAY,
     at,
     behind_gateway,
     crashing_agent,
     crashing_node,
     event,
+    failing_job,
     failing_script,
     merge,
     meta,
-    node,
     normal_event,
-    ordered_certificate,
+    pod,
     program,
     program_with_replica_set,
     ready_agent,
     running,
     service_with_endpoint,
-    stuck_pod,
-    unscheduled,
-    waiting_container,
+    unsealed_vault,
     with_claim,
     with_container,
     with_other_objects,
     with_unready_set,
 )
-from tests.diagnosis.reported.checks import CONNECTION_REFUSED, NO_RECORD, NO_ROUTE, NO_TLS, failed_probe
-from tests.diagnosis.reported.fault import GITHUB, Objects, Recorded, Reported
+from tests.diagnosis.reported.checks import NO_RECORD, NO_ROUTE, halted
+from tests.diagnosis.reported.fault import GITHUB, LOSES_IDENTITY_OR_DATA, Objects, Recorded, Reported
 
 _NODE = "Pod/node-0 StatefulSet/node"
 _HOST = "node.east.example.test"
-_ADDRESS = {"loadBalancer": {"ingress": [{"ip": "192.0.2.4"}]}}
+_SANDBOX_FAILED = 'Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox "636b0ef8b675097232a34bb10122e42332efdd5c1e7a90b4d2f6c8e3a1b7d905": '
+_INVALID_LABEL = """Pod "node-mglnh" is invalid: metadata.labels: Invalid value: "system:serviceaccount:kube-system:job-controller": a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"""
+_INVALID_KEY = """a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"""
+_RBD_IMAGE = "485e622d-9ba6-4d80-a4f8-84e5449d3df9"
+_RBD_HANDLE = f"0001-0004-ceph-0000000000000002-{_RBD_IMAGE}"
+_RBD_COMMAND = f"an error (exit status 2) occurred while running rbd args: [--id csi-rbd-node -m 10.108.31.246:3300,10.97.115.58:3300,10.109.2.211:3300 --keyfile=***stripped*** map replicapool/csi-vol-{_RBD_IMAGE} --device-type krbd --options noudev]"
+_NO_MONITOR = "rbd: failed to get mon address (possible ms_mode mismatch)"
+_NOT_MAPPED = "rbd: map failed: (2) No such file or directory"
+_RBD_ERROR = (
+    f"rpc error: code = Internal desc = rbd: map failed with error {_RBD_COMMAND}, rbd error output: {_NO_MONITOR}"
+)
+_SECURITY_GROUP = "/subscriptions/00000000-0000-0000-0000-000000000000/resourceGroups/MC_ledger_east_westeurope/providers/Microsoft.Network/networkSecurityGroups/aks-agentpool-31718420-nsg"
+_LOCKED = f"""network.SecurityGroupsClient#CreateOrUpdate: Failure responding to request: StatusCode=409 -- Original Error: autorest/azure: Service returned an error. Status=409 Code="ScopeLocked" Message="The scope '{_SECURITY_GROUP}' cannot perform write operation because following scope(s) are locked: '{_SECURITY_GROUP}'. Please remove the lock and try again.\""""
+_NO_PREFIX = r"InsufficientCidrBlocks: The specified subnet does not have enough free cidr blocks to satisfy the request.\n\tstatus code: 400, request id: fd5f3b54-8d8f-4f9d-9df6-3de916f965c3"
+_NO_MASQUERADE = "daemon creation failed: unable to initialize BPF masquerade support: BPF masquerade requires NodePort"
+_NO_VALUES_FILE = (
+    "values files merge error: failed to merge chart values: no values file found at path 'main-values.yaml'"
+)
 
 
-def _condition(kind: str, status: str, reason: str, message: str, ago: float = 800) -> dict[str, Any]:
-    return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": at(ago)}
+def _condition(kind: str, status: str, reason: str, message: str) -> dict[str, str]:
+    return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": at(850)}
 
 
-_NO_ENI = "cannot resolve pod ENI for pods: [org/haproxy-ingress-6d4b-1]"
-_BINDING = "k8s-org-gateway-aef078f8c4"
-
-
-def _targets_in_an_overlay() -> Objects:
-    given = behind_gateway()
-    service = given["Service"][0]
-    prefix = "service.beta.kubernetes.io/aws-load-balancer-"
-    service["metadata"]["annotations"] = {
-        f"{prefix}type": "external",
-        f"{prefix}nlb-target-type": "ip",
-        f"{prefix}scheme": "internet-facing",
-    }
-    service["spec"]["loadBalancerClass"] = "service.k8s.aws/nlb"
-    service["status"] = given["Ingress"][0]["status"] = {
-        "loadBalancer": {"ingress": [{"hostname": "k8s-org-gateway-5391c79d.elb.example.test"}]}
-    }
-    given["Pod"][0]["status"] |= {"podIP": "10.0.0.7", "hostIP": "172.31.23.54"}
-    given["Node"][0]["spec"]["providerID"] = "aws:///eu-west-1a/i-0c312d68f0609d608"
-    given["Node"][0]["status"]["addresses"] = [{"type": "InternalIP", "address": "172.31.23.54"}]
+def _job_refused_after_mutation() -> Objects:
+    """A Job without pods, and the Kyverno policy that labels each new pod with its creator."""
+    template = {"metadata": {"labels": {"app": "node"}}, "spec": {"restartPolicy": "OnFailure", "containers": [{"name": "node", "image": "registry.example.com/node:1"}]}}  # fmt: skip
+    rule = {"name": "add-created-by", "match": {"any": [{"resources": {"kinds": ["Pod"]}}]}, "mutate": {"patchStrategicMerge": {"metadata": {"labels": {"created-by": "{{request.userInfo.username}}"}}}}}  # fmt: skip
+    webhook = {"name": "mutate.kyverno.svc-fail", "failurePolicy": "Fail", "clientConfig": {"service": {"namespace": "kyverno", "name": "kyverno-svc", "path": "/mutate/fail", "port": 443}}, "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["pods"]}]}  # fmt: skip
     return merge(
-        given,
-        program_with_replica_set(
-            "aws-load-balancer-controller",
-            "kube-system",
-            "public.ecr.aws/eks/aws-load-balancer-controller:v2.13.4",
-            "--cluster-name=east",
-        ),
-        ready_agent("cilium", "kube-system", "quay.io/cilium/cilium:v1.18.2"),
+        program_with_replica_set("kyverno", "kyverno", "reg.kyverno.io/kyverno/kyverno:v1.15.2"),
+        service_with_endpoint("kyverno-svc", "kyverno", 443, {"app": "kyverno"}, ready=True),
         {
-            "ConfigMap": [
-                {
-                    "metadata": meta("cilium-config", "kube-system", 90000),
-                    "data": {
-                        "ipam": "cluster-pool",
-                        "cluster-pool-ipv4-cidr": "10.0.0.0/8",
-                        "routing-mode": "tunnel",
-                        "tunnel-protocol": "vxlan",
-                    },
-                }
-            ],
-            "Event": [
-                normal_event("SuccessfullyReconciled", "Successfully reconciled", "Service/gateway"),
-                event("FailedNetworkReconcile", _NO_ENI, f"TargetGroupBinding/{_BINDING}"),
-            ],
+            "Job": [{"metadata": meta("node"), "spec": {"backoffLimit": 6, "completions": 1, "template": template}, "status": {"startTime": at(890)}}],
+            "ClusterPolicy": [{"metadata": meta("who-created-this", None, 3000), "spec": {"background": False, "rules": [rule]}, "status": {"conditions": [_condition("Ready", "True", "Succeeded", "Ready")]}}],
+            "MutatingWebhookConfiguration": [{"metadata": meta("kyverno-resource-mutating-webhook-cfg", None, 90000), "webhooks": [webhook]}],
+            "Event": [event("FailedCreate", f"Error creating: {_INVALID_LABEL}", "Job/node")],
         },
+    )  # fmt: skip
+
+
+def _unmapped_ceph_volume() -> Objects:
+    """A bound RBD volume whose class gives the kernel no options for mapping."""
+    driver, volume = "rbd.csi.ceph.com", "pvc-data-node-0"
+    parameters = {"clusterID": "ceph", "pool": "replicapool", "imageFeatures": "layering"}
+    failed = f'MountVolume.MountDevice failed for volume "{volume}" : {_RBD_ERROR}\n{_NOT_MAPPED}\n'
+    return with_unready_set(
+        ready_agent("csi-rbdplugin", "ceph-csi", "quay.io/cephcsi/cephcsi:v3.15.0"),
+        program_with_replica_set("csi-rbdplugin-provisioner", "ceph-csi", "registry.k8s.io/sig-storage/csi-provisioner:v5.3.0"),
+        {
+            "Pod": [with_claim(pod())],
+            "StorageClass": [{"metadata": meta("ceph-block", None), "provisioner": driver, "parameters": parameters, "volumeBindingMode": "Immediate"}],
+            "PersistentVolumeClaim": [{"metadata": meta("data-node-0"), "spec": {"storageClassName": "ceph-block", "volumeName": volume, "accessModes": ["ReadWriteOnce"]}, "status": {"phase": "Bound"}}],
+            "PersistentVolume": [{"metadata": meta(volume, None), "spec": {"storageClassName": "ceph-block", "csi": {"driver": driver, "volumeHandle": _RBD_HANDLE, "volumeAttributes": parameters}, "claimRef": {"namespace": "org", "name": "data-node-0"}}, "status": {"phase": "Bound"}}],
+            "Event": [normal_event("SuccessfulAttachVolume", f'AttachVolume.Attach succeeded for volume "{volume}"'), event("FailedMount", failed)],
+        },
+    )  # fmt: skip
+
+
+def _mapping_with_host_header() -> Objects:
+    """A ready node behind Emissary, whose Mapping adds the header Host."""
+    given = behind_gateway("emissary-ingress", "docker.io/emissaryingress/emissary:3.9.1")
+    del given["Ingress"], given["IngressClass"]
+    mapping = {"hostname": _HOST, "prefix": "/", "service": "node.org:8545", "add_request_headers": {"Host": {"value": "localhost", "append": False}}}  # fmt: skip
+    listener = {"port": 8080, "protocol": "HTTP", "securityModel": "XFP", "hostBinding": {"namespace": {"from": "ALL"}}}
+    return {
+        **given,
+        "Mapping": [{"metadata": meta("node"), "spec": mapping}],
+        "Listener": [{"metadata": meta("http", made=90000), "spec": listener}],
+        "Host": [{"metadata": meta("wildcard", made=90000), "spec": {"hostname": "*", "requestPolicy": {"insecure": {"action": "Route"}}}}],
+    }  # fmt: skip
+
+
+def _gateway_with_locked_security_group() -> Objects:
+    given = behind_gateway()
+    given["Service"][0]["status"] = given["Ingress"][0]["status"] = PENDING_GATEWAY["status"]
+    given["Node"][0]["spec"]["providerID"] = "azure:///subscriptions/00000000-0000-0000-0000-000000000000/resourceGroups/mc_ledger_east_westeurope/providers/Microsoft.Compute/virtualMachineScaleSets/aks-nodepool1-31718420-vmss/virtualMachines/0"  # fmt: skip
+    failed = f"Error syncing load balancer: failed to ensure load balancer: {_LOCKED}"
+    events = [
+        normal_event("EnsuringLoadBalancer", "Ensuring load balancer", "Service/gateway"),
+        event("SyncLoadBalancerFailed", failed, "Service/gateway"),
+    ]
+    return {**given, "Event": events}
+
+
+def _route_that_targets_itself() -> Objects:
+    """An Ingress that gives external-dns its own host as the target."""
+    given = behind_gateway()
+    given["Ingress"][0]["metadata"]["annotations"] = {"external-dns.alpha.kubernetes.io/target": _HOST}
+    image = "registry.k8s.io/external-dns/external-dns:v0.14.2"
+    arguments = ("--source=service", "--source=ingress", "--provider=aws", "--domain-filter=east.example.test", "--registry=txt", "--txt-prefix=owner-", "--txt-owner-id=east")  # fmt: skip
+    return merge(given, program_with_replica_set("external-dns", "external-dns", image, *arguments))
+
+
+def _refused_dns_change(minute: int) -> tuple[str, ...]:
+    """The lines of one round of external-dns."""
+    time, zone = f'time="2025-12-31T23:{minute}:16Z"', "[Id: /hostedzone/Z0412873EXAMPLE]"
+    return (
+        f'{time} level=info msg="Applying provider record filter for domains: [east.example.test. .east.example.test.]"',
+        f'{time} level=info msg="Desired change: CREATE {_HOST} CNAME {zone}"',
+        f'{time} level=info msg="Desired change: CREATE owner-cname-{_HOST} TXT {zone}"',
+        f'{time} level=info msg="Desired change: CREATE owner-{_HOST} TXT {zone}"',
+        rf'{time} level=error msg="Failure in zone east.example.test. {zone} when submitting change batch: InvalidChangeBatch: RRSet of type CNAME with DNS name {_HOST}. is not permitted as it creates a CNAME or alias loop in the zone.\n\tstatus code: 400, request id: 6b1f0c52-83a4-4d0e-9c77-2e5a8d41f3b{minute % 10}"',
+    )  # fmt: skip
+
+
+def _job_meeting_a_constrained_authority() -> dict[str, Any]:
+    """A Job that enrols at a server whose certificate cert-manager has signed outside the names of its authority."""
+    given = failing_script(
+        "hyperledger/fabric-ca:1.5.15",
+        f'fabric-ca-client enroll -u "https://$USER:$PASSWORD@{_HOST}:443" --tls.certfiles /tls/ca.crt',
+        "2025/12/31 23:59:29 [INFO] TLS Enabled",
+        "2025/12/31 23:59:29 [INFO] generating key: &{A:ecdsa S:256}",
+        "2025/12/31 23:59:29 [INFO] encoded CSR",
+        f"Error: POST failure of request: POST https://{_HOST}:443/enroll",
+        rf'{{"hosts":["node-0"],"certificate_request":"-----BEGIN CERTIFICATE REQUEST-----\nMIIBPDCB5AIBADBdMQswCQYDVQQGEwJVUzEXMBUGA1UECBMOTm9ydGggQ2Fyb2xp\n-----END CERTIFICATE REQUEST-----\n","profile":"","crl_override":"","label":"","NotBefore":"0001-01-01T00:00:00Z","NotAfter":"0001-01-01T00:00:00Z","ReturnPrecert":false,"CAName":""}}: Post "https://{_HOST}:443/enroll": tls: failed to verify certificate: x509: a root or intermediate certificate is not authorized to sign for this name: DNS name "{_HOST}" is not permitted by any constraint',
+    )  # fmt: skip
+    issued = {"conditions": [_condition("Ready", "True", "Ready", "Certificate is up to date and has not expired")], "notAfter": at(-7000000)}  # fmt: skip
+    authority = {"isCA": True, "commonName": "org-ca", "secretName": "org-ca", "issuerRef": {"kind": "Issuer", "name": "self-signed"}, "nameConstraints": {"critical": True, "permitted": {"dnsDomains": ["west.example.test"]}}}  # fmt: skip
+    leaf = {"dnsNames": [_HOST], "secretName": "ca-tls", "issuerRef": {"kind": "Issuer", "name": "org-ca"}}
+    objects = merge(
+        given["objects"],
+        program_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.5.15"),
+        service_with_endpoint("ca", "org", 7054, {"app": "ca"}, ready=True),
+        program_with_replica_set("cert-manager", "cert-manager", "quay.io/jetstack/cert-manager-controller:v1.19.1"),
+        {
+            "Certificate": [{"metadata": meta("org-ca", made=90000), "spec": authority, "status": issued}, {"metadata": meta("ca-tls", made=90000), "spec": leaf, "status": issued}],
+            "Issuer": [
+                {"metadata": meta("self-signed", made=90000), "spec": {"selfSigned": {}}, "status": {"conditions": [_condition("Ready", "True", "IsReady", "")]}},
+                {"metadata": meta("org-ca", made=90000), "spec": {"ca": {"secretName": "org-ca"}}, "status": {"conditions": [_condition("Ready", "True", "KeyPairVerified", "Signing CA verified")]}},
+            ],
+            "Secret": [{"metadata": meta(name, made=90000), "type": "kubernetes.io/tls"} for name in ("org-ca", "ca-tls")],
+        },
+    )  # fmt: skip
+    return {**given, "objects": objects}
+
+
+def _pod_without_network(agent: Objects, error: str) -> Objects:
+    """Pod node-0, whose sandbox the plugin of this agent refuses."""
+    return with_unready_set(
+        agent, {"Pod": [pod()], "Event": [event("FailedCreatePodSandBox", _SANDBOX_FAILED + error)]}
     )
 
 
-def _failed_install(error: str) -> Snapshot:
-    release = ReleaseState("org", "node", 1, "failed", NOW - 600, "net", f'Release "node" failed: {error}')
-    service = running()["Service"]
-    slices = [{**running()["EndpointSlice"][0], "endpoints": []}]
-    given = merge({"Service": service, "EndpointSlice": slices, "Pod": [], "Event": [], "Secret": []})
-    objects = {kind: tuple(several) for kind, several in given.items()}
+def _aws_agent_with_prefixes() -> Objects:
+    """The agent of the VPC CNI, which asks for prefixes and logs to its standard output."""
+    given = ready_agent("aws-node", "kube-system", "public.ecr.aws/eks/amazon-k8s-cni:v1.19.2")
+    settings = {"ENABLE_PREFIX_DELEGATION": "true", "WARM_PREFIX_TARGET": "1", "AWS_VPC_K8S_CNI_LOG_FILE": "stdout"}
+    given["Pod"][0]["spec"]["containers"][0]["env"] = [
+        {"name": name, "value": value} for name, value in settings.items()
+    ]
+    return given
+
+
+def _refused_prefix(second: int) -> tuple[str, ...]:
+    """The lines of one attempt of the VPC CNI to get a prefix."""
+    interface = "eni-0d735700aade4ab83"
+    entries = (
+        ("debug", 2128, "Prefix target is 1, short of 1 prefixes, free 0 prefixes"),
+        ("debug", 1000, f"Found ENI {interface} that has less than the maximum number of IP/Prefixes addresses allocated: cur=0, max=29"),
+        ("info", 1003, f"Trying to allocate 1 IP addresses on ENI {interface}"),
+        ("error", 1001, f"Failed to allocate a private IP/Prefix addresses on ENI {interface}: {_NO_PREFIX}"),
+        ("error", 653, f"failed to allocate one IPv4 prefix on ENI {interface}, err: {_NO_PREFIX}: {_NO_PREFIX}"),
+        ("error", 653, "Unable to attach IPs/Prefixes for the ENI, subnet doesn't seem to have enough IPs/Prefixes. Consider using new subnet or carve a reserved range using create-subnet-cidr-reservation"),
+    )  # fmt: skip
+    return tuple(
+        f'{{"level":"{level}","ts":"2025-12-31T23:59:{second}.311Z","caller":"ipamd/ipamd.go:{line}","msg":"{message}"}}'
+        for level, line, message in entries
+    )
+
+
+def _failed_upgrade(error: str) -> Snapshot:
+    release = ReleaseState("org", "node", 2, "failed", NOW - 600, "net", f'Upgrade "node" failed: {error}')
+    objects = {kind: tuple(several) for kind, several in merge(running(), {"Event": [], "Secret": []}).items()}
     return Snapshot(NOW, (ClusterSnapshot("east", NOW, objects, {}, "east", releases=(release,)),))
 
 
-_UNDECLARED = "HelmRelease/org/node dry-run failed: failed to create typed patch object (org/node; helm.toolkit.fluxcd.io/v2, Kind=HelmRelease): .spec.forceUpgrade: field not declared in schema\n"
-_OLD, _NEW = "main@sha1:bb9797709c06bde527638850c0d29e91475bb057", "main@sha1:d0ea0091642b731281c9ee8bcddee83ff78c08d1"
-
-
-def _unapplied_release() -> Objects:
-    """The commit that adds the node's route also sets a field of the former Helm operator."""
-    given = behind_gateway()
-    given["Ingress"] = []
-    labels = {"kustomize.toolkit.fluxcd.io/name": "org", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"}
-    source = {"kind": "GitRepository", "name": "flux-system"}
-    return merge(
-        given,
-        *(
-            program_with_replica_set(name, "flux-system", f"ghcr.io/fluxcd/{name}:{version}")
-            for name, version in (
-                ("source-controller", "v1.6.2"),
-                ("kustomize-controller", "v1.6.1"),
-                ("helm-controller", "v1.3.0"),
-            )
-        ),
-        {
-            "GitRepository": [
-                {
-                    "metadata": meta("flux-system", "flux-system", 90000),
-                    "spec": {"url": "ssh://git@git.example.test/ledger/network", "ref": {"branch": "main"}},
-                    "status": {
-                        "artifact": {"revision": _NEW},
-                        "conditions": [
-                            _condition("Ready", "True", "Succeeded", f"stored artifact for revision '{_NEW}'")
-                        ],
-                    },
-                }
-            ],
-            "Kustomization": [
-                {
-                    "metadata": meta("org", "flux-system", 90000, generation=1),
-                    "spec": {
-                        "interval": "1m",
-                        "path": "./releases/org",
-                        "prune": True,
-                        "targetNamespace": "org",
-                        "sourceRef": source,
-                    },
-                    "status": {
-                        "observedGeneration": 1,
-                        "lastAppliedRevision": _OLD,
-                        "lastAttemptedRevision": _NEW,
-                        "inventory": {"entries": [{"id": "org_node_helm.toolkit.fluxcd.io_HelmRelease", "v": "v2"}]},
-                        "conditions": [
-                            _condition(
-                                "Reconciling",
-                                "True",
-                                "ProgressingWithRetry",
-                                f"Detecting drift for revision {_NEW} with a timeout of 30s",
-                                20,
-                            ),
-                            _condition("Ready", "False", "ReconciliationFailed", _UNDECLARED, 20),
-                        ],
-                    },
-                }
-            ],
-            "HelmRelease": [
-                {
-                    "metadata": meta("node", labels=labels, generation=1),
-                    "spec": {
-                        "interval": "1m",
-                        "releaseName": "node",
-                        "chart": {
-                            "spec": {"chart": "charts/node", "sourceRef": {**source, "namespace": "flux-system"}}
-                        },
-                    },
-                    "status": {
-                        "observedGeneration": 1,
-                        "conditions": [
-                            _condition(
-                                "Ready",
-                                "True",
-                                "InstallSucceeded",
-                                "Helm install succeeded for release org/node.v1 with chart node@1.0.0",
-                            )
-                        ],
-                    },
-                }
-            ],
-            "Event": [event("ReconciliationFailed", _UNDECLARED, "Kustomization/org", space="flux-system", count=12)],
-        },
-    )
-
-
-_NOT_ENABLED = "couldn't Present challenge org/node-tls-1-3211: gateway api is not enabled"
-
-
-def _solver_without_gateway_api() -> Objects:
-    solver = {
-        "http01": {"gatewayHTTPRoute": {"parentRefs": [{"kind": "Gateway", "name": "public", "namespace": "org"}]}}
-    }
-    issuer = {"kind": "ClusterIssuer", "name": "letsencrypt"}
-    challenge = {
-        "spec": {"type": "HTTP-01", "dnsName": _HOST, "solver": solver, "issuerRef": issuer},
-        "status": {"state": "pending", "processing": True, "presented": False, "reason": _NOT_ENABLED},
-    }
-    given = ordered_certificate(
-        {"state": "pending"},
-        challenge,
-        request='Waiting on certificate issuance from order org/node-tls-1-3211: "pending"',
-    )
-    ready, issuing = given["Certificate"][0]["status"]["conditions"]
-    issuing |= {**ready, "type": "Issuing", "status": "True"}
-    given["Certificate"][0]["spec"] |= {"dnsNames": [_HOST], "issuerRef": issuer}
-    given["CertificateRequest"][0]["status"]["conditions"][0]["reason"] = "Pending"
-    served = behind_gateway()
-    served["Ingress"][0]["spec"]["tls"] = given["Ingress"][0]["spec"]["tls"]
-    served["Ingress"][0]["metadata"] = given["Ingress"][0]["metadata"]
-    for kind in ("Ingress", "IngressClass", "Node"):
-        del given[kind]
-    return merge(
-        served,
-        given,
-        program_with_replica_set(
-            "cert-manager",
-            "cert-manager",
-            "quay.io/jetstack/cert-manager-controller:v1.19.1",
-            "--v=2",
-            "--cluster-resource-namespace=$(POD_NAMESPACE)",
-            "--leader-election-namespace=kube-system",
-            "--max-concurrent-challenges=60",
-        ),
-        {
-            "ClusterIssuer": [
-                {
-                    "metadata": meta("letsencrypt", None, 90000),
-                    "spec": {
-                        "acme": {
-                            "server": "https://acme.example.test/directory",
-                            "privateKeySecretRef": {"name": "letsencrypt"},
-                            "solvers": [solver],
-                        }
-                    },
-                    "status": {
-                        "conditions": [
-                            _condition(
-                                "Ready",
-                                "True",
-                                "ACMEAccountRegistered",
-                                "The ACME account was registered with the ACME server",
-                                89000,
-                            )
-                        ]
-                    },
-                }
-            ],
-            "Event": [
-                event("PresentError", f"Error presenting challenge: {_NOT_ENABLED}", "Challenge/node-tls-1-3211")
-            ],
-        },
-    )
-
-
-def _claim_larger_than_the_volume_group() -> Objects:
-    driver = "local.csi.openebs.io"
-    given = unscheduled(
-        "0/1 nodes are available: 1 node(s) did not have enough free storage. preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.",
-        normal_event(
-            "WaitForPodScheduled", "waiting for pod node-0 to be scheduled", "PersistentVolumeClaim/data-node-0"
-        ),
-    )
-    given["Pod"] = [with_claim(given["Pod"][0])]
-    worker = node()
-    worker["metadata"]["labels"] = {"kubernetes.io/hostname": "worker-1", "openebs.io/nodename": "worker-1"}
-    worker["status"]["allocatable"] = {
-        "cpu": "8",
-        "memory": "31225464Ki",
-        "ephemeral-storage": "196460520Ki",
-        "pods": "110",
-    }
-    return with_unready_set(
-        given,
-        program_with_replica_set(
-            "openebs-lvm-localpv-controller", "openebs", "openebs/lvm-driver:1.6.1", "--plugin=controller"
-        ),
-        ready_agent("openebs-lvm-localpv-node", "openebs", "openebs/lvm-driver:1.6.1"),
-        {
-            "Node": [worker],
-            "PersistentVolumeClaim": [
-                {
-                    "metadata": meta("data-node-0"),
-                    "spec": {
-                        "storageClassName": "openebs-lvm",
-                        "accessModes": ["ReadWriteOnce"],
-                        "resources": {"requests": {"storage": "25Gi"}},
-                    },
-                    "status": {"phase": "Pending"},
-                }
-            ],
-            "StorageClass": [
-                {
-                    "metadata": meta("openebs-lvm", None),
-                    "provisioner": driver,
-                    "parameters": {"storage": "lvm", "volgroup": "lvmvg"},
-                    "volumeBindingMode": "WaitForFirstConsumer",
-                }
-            ],
-            "CSIDriver": [
-                {"metadata": meta(driver, None, 90000), "spec": {"attachRequired": False, "storageCapacity": True}}
-            ],
-            "CSIStorageCapacity": [
-                {
-                    "metadata": meta("csisc-7xk2p", "openebs"),
-                    "storageClassName": "openebs-lvm",
-                    "capacity": "5116Mi",
-                    "nodeTopology": {"matchLabels": {"openebs.io/nodename": "worker-1"}},
-                }
-            ],
-        },
-    )
-
-
-def _flannel_with_another_range() -> Objects:
-    given = stuck_pod(
-        "FailedCreatePodSandBox",
-        'Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox "636b0ef8b675097232a34bb10122e42332efdd5c1c0f7a6f0b2e9d41c87a3e55": plugin type="flannel" failed (add): loadFlannelSubnetEnv failed: open /run/flannel/subnet.env: no such file or directory',
-    )
-    given["Node"][0]["spec"] |= {"podCIDR": "192.168.1.0/24", "podCIDRs": ["192.168.1.0/24"]}
-    config = {
-        "metadata": meta("kube-flannel-cfg", "kube-flannel", 90000),
-        "data": {
-            "net-conf.json": '{\n  "Network": "10.244.0.0/16",\n  "EnableNFTables": false,\n  "Backend": {\n    "Type": "vxlan"\n  }\n}\n'
-        },
-    }
-    return with_unready_set(
-        given,
-        crashing_agent("kube-flannel", "kube-flannel", "ghcr.io/flannel-io/flannel:v0.26.7"),
-        {"ConfigMap": [config]},
-    )
-
-
-_HAPROXY_CFG = """global
-    log stdout format raw local0
-defaults
-    mode tcp
-    timeout connect 5s
-    timeout client 1h
-    timeout server 1h
-frontend ledger
-    bind :443
-    tcp-request inspect-delay 5s
-    tcp-request content accept if { req_ssl_hello_type 1 }
-    use_backend explorer if { req_ssl_sni -i explorer.east.example.test }
-    default_backend node
-backend node
-    server node node.org.svc.cluster.local:8545
-backend explorer
-    server explorer explorer.org.svc.cluster.local:8443
-"""
-
-
-def _gateway_with_a_removed_server() -> Objects:
-    gateway = service_with_endpoint("gateway", "org", 443, {"app": "haproxy"}, ready=False)
-    gateway["Service"][0]["spec"]["type"] = "LoadBalancer"
-    gateway["Service"][0]["status"] = _ADDRESS
-    proxy = program_with_replica_set("haproxy", "org", "haproxy:2.8.15", "-f", "/cfg/haproxy.cfg", fails=True)
-    for spec in (proxy["Pod"][0]["spec"], proxy["Deployment"][0]["spec"]["template"]["spec"]):
-        spec["volumes"] = [{"name": "cfg", "configMap": {"name": "haproxy"}}]
-        spec["containers"][0]["volumeMounts"] = [{"name": "cfg", "mountPath": "/cfg"}]
-    dns = {"k8s-app": "kube-dns"}
+def _release_without_its_values_file() -> Objects:
+    """A ready gateway, and a HelmRelease from Git whose chart Flux cannot package. The node was never installed."""
+    source = {"kind": "GitRepository", "name": "flux-system", "namespace": "flux-system"}
+    chart = {"chart": "./charts/node", "sourceRef": source, "valuesFiles": ["main-values.yaml"]}
+    revision = "main@sha1:5f3c9a1e7b2d4c6f8a0e1b3d5c7f9a2b4d6e8c01"
+    waits = f"HelmChart 'flux-system/org-node' is not ready: {_NO_VALUES_FILE}"
+    gateway = service_with_endpoint("gateway", "org", 443, {"app": "haproxy-ingress"}, ready=True)
+    gateway["Service"] = behind_gateway()["Service"][:1]
     return merge(
         gateway,
-        proxy,
-        running(),
-        program_with_replica_set(
-            "coredns", "kube-system", "registry.k8s.io/coredns/coredns:v1.12.0", "-conf", "/etc/coredns/Corefile", **dns
-        ),
-        service_with_endpoint("kube-dns", "kube-system", 53, dns, ready=True),
+        program_with_replica_set("haproxy-ingress", "org", "haproxytech/kubernetes-ingress:1.11.0"),
+        program_with_replica_set("source-controller", "flux-system", "ghcr.io/fluxcd/source-controller:v1.7.3"),
+        program_with_replica_set("helm-controller", "flux-system", "ghcr.io/fluxcd/helm-controller:v1.4.3"),
         {
-            "ConfigMap": [{"metadata": meta("haproxy", made=90000), "data": {"haproxy.cfg": _HAPROXY_CFG}}],
-            "Event": [
-                event(
-                    "BackOff",
-                    "Back-off restarting failed container haproxy in pod haproxy-6d4b-1_org",
-                    "Pod/haproxy-6d4b-1",
-                    count=60,
-                )
-            ],
+            "GitRepository": [{"metadata": meta("flux-system", "flux-system", 90000), "spec": {"url": "ssh://git@git.example.test/ledger/network.git", "ref": {"branch": "main"}}, "status": {"artifact": {"revision": revision}, "conditions": [_condition("Ready", "True", "Succeeded", f"stored artifact for revision '{revision}'")]}}],
+            "HelmChart": [{"metadata": meta("org-node", "flux-system"), "spec": {**chart, "sourceRef": {"kind": "GitRepository", "name": "flux-system"}}, "status": {"conditions": [_condition(kind, status, "ValuesFilesError", _NO_VALUES_FILE) for kind, status in (("Ready", "False"), ("BuildFailed", "True"))]}}],
+            "HelmRelease": [{"metadata": meta("node"), "spec": {"interval": "5m", "chart": {"spec": chart}}, "status": {"helmChart": "flux-system/org-node", "conditions": [_condition("Reconciling", "True", "Progressing", "Fulfilling prerequisites"), _condition("Ready", "False", "SourceNotReady", waits)]}}],
+            "Event": [event("ValuesFilesError", _NO_VALUES_FILE, "HelmChart/org-node", space="flux-system")],
         },
-    )
-
-
-def _never_pulled() -> Objects:
-    absent = 'Container image "registry.example.com/node:1" is not present with pull policy of Never'
-    given = waiting_container("ErrImageNeverPull", absent)
-    given["Pod"][0]["spec"]["containers"][0]["imagePullPolicy"] = "Never"
-    return with_unready_set(
-        given,
-        {
-            "Event": [
-                event("ErrImageNeverPull", absent, count=61),
-                event("Failed", "Error: ErrImageNeverPull", count=12),
-            ]
-        },
-    )
-
-
-def _driver_without_token_requests() -> Objects:
-    given = stuck_pod(
-        "FailedMount",
-        'MountVolume.SetUp failed for volume "secrets-volume" : rpc error: code = Unknown desc = failed to mount secrets store objects for pod org/node-0, err: rpc error: code = Unknown desc = failed to mount objects, error: failed to parse workload identity tokens, error: service account tokens not found',
-    )
-    spec = given["Pod"][0]["spec"]
-    spec["serviceAccountName"] = "workload-identity-sa"
-    spec["volumes"] = [
-        {
-            "name": "secrets-volume",
-            "csi": {
-                "driver": "secrets-store.csi.k8s.io",
-                "readOnly": True,
-                "volumeAttributes": {"secretProviderClass": "node-keys"},
-            },
-        }
-    ]
-    spec["containers"][0]["volumeMounts"] = [{"name": "secrets-volume", "mountPath": "/secrets", "readOnly": True}]
-    client = "00000000-fc0d-4a2a-b712-000000000001"
-    return with_unready_set(
-        given,
-        ready_agent(
-            "csi-secrets-store-provider-azure",
-            "kube-system",
-            "mcr.microsoft.com/oss/azure/secrets-store/provider-azure:v1.6.2",
-        ),
-        ready_agent("secrets-store-csi-driver", "kube-system", "registry.k8s.io/csi-secrets-store/driver:v1.4.8"),
-        {
-            "ServiceAccount": [
-                {
-                    "metadata": meta(
-                        "workload-identity-sa",
-                        labels={"azure.workload.identity/use": "true"},
-                        annotations={"azure.workload.identity/client-id": client},
-                    )
-                }
-            ],
-            "SecretProviderClass": [
-                {
-                    "metadata": meta("node-keys"),
-                    "spec": {
-                        "provider": "azure",
-                        "parameters": {
-                            "usePodIdentity": "false",
-                            "useVMManagedIdentity": "false",
-                            "clientID": client,
-                            "keyvaultName": "ledger-keys",
-                        },
-                    },
-                }
-            ],
-            "CSIDriver": [
-                {
-                    "metadata": meta("secrets-store.csi.k8s.io", None, 90000),
-                    "spec": {"attachRequired": False, "podInfoOnMount": True, "volumeLifecycleModes": ["Ephemeral"]},
-                }
-            ],
-        },
-    )
-
-
-def _identifier_without_a_policy() -> Objects:
-    given = behind_gateway()
-    prefix = "external-dns.alpha.kubernetes.io/"
-    given["Service"][0]["metadata"]["annotations"] = {f"{prefix}hostname": _HOST, f"{prefix}set-identifier": "east"}
-    return merge(
-        given,
-        program_with_replica_set(
-            "external-dns",
-            "external-dns",
-            "registry.k8s.io/external-dns/external-dns:v0.14.2",
-            "--source=service",
-            "--provider=aws",
-            "--registry=txt",
-            "--txt-owner-id=east",
-            "--domain-filter=east.example.test",
-        ),
-    )
+    )  # fmt: skip
 
 
 _JOB = "Pod/node-0 Job/node"
+_VAULT = "Pod/vault-0 StatefulSet/vault"
+_LOG = "org/node-0/node"
+_AGENT_LOG = "org/node-0/vault-agent-init"
+_VAULT_LOG = "vault/vault-0/vault"
+_VAULT_VERSION = "1.20.4"
+_TESSERA_HOME = (
+    "/var/lib/ledger/networks/supplychain-production-europe-west/organizations/org/members/node-0/tessera/data"
+)
+_KEY_USAGE = "tls: failed to verify client's certificate: x509: certificate specifies an incompatible key usage"
+_OTHER_NOTARY = 'java.lang.IllegalArgumentException: Input state requires notary "O=NotaryA, L=London, C=GB" which does not match the transaction notary "O=NotaryB, L=London, C=GB"'
+_AGENT_START = (
+    "==> Vault Agent started! Log data will stream in below:",
+    "2025-12-31T23:46:41.402Z [INFO]  agent.sink.file: creating file sink",
+    "2025-12-31T23:46:41.403Z [INFO]  agent.sink.file: file sink configured: path=/home/vault/.vault-token mode=-rw-r----- owner=100 group=1000",
+    "2025-12-31T23:46:41.403Z [INFO]  agent.auth.handler: starting auth handler",
+    "2025-12-31T23:46:41.404Z [INFO]  agent.template.server: starting template server",
+)
 
 
-def _set(
-    name: str,
-    image: str,
-    port: int,
-    *args: str,
-    space: str = "org",
-    state: str = "ready",
-    claim: bool = True,
-    made: float = 1500,
-    **container: Any,
-) -> Objects:
-    """StatefulSet NAME with pod NAME-0 and its Service. `state`: ready, unready or crashing."""
-    ready = state == "ready"
-    labels = {"app": name, "app.kubernetes.io/name": name}
-    given = program(name, space, image, *args, fails=state == "crashing", made=made, **labels)
-    (owner,), (one,) = given.pop("Deployment"), given["Pod"]
-    one["metadata"] = meta(
-        f"{name}-0",
-        space,
-        made,
-        labels=labels,
-        ownerReferences=[{"kind": "StatefulSet", "name": name, "controller": True}],
+def _waiting_for_vault_agent(address: str) -> Objects:
+    """Pod node-0, whose injected init container runs and never gets a token."""
+    image = f"hashicorp/vault:{_VAULT_VERSION}"
+    one = pod(state={"waiting": {"reason": "PodInitializing"}})
+    settings = {"agent-inject": "true", "agent-inject-status": "injected", "role": "org-node", "service": address, "agent-inject-secret-key": "secret/data/org/node"}  # fmt: skip
+    one["metadata"]["annotations"] = {f"vault.hashicorp.com/{key}": value for key, value in settings.items()}
+    one["spec"]["initContainers"] = [{"name": "vault-agent-init", "image": image}]
+    one["status"]["initContainerStatuses"] = [
+        {"name": "vault-agent-init", "image": image, "ready": False, "restartCount": 0, "state": {"running": {"startedAt": at(799)}}, "lastState": {}}
+    ]  # fmt: skip
+    one["status"]["conditions"].append({"type": "Initialized", "status": "False", "reason": "ContainersNotInitialized", "message": "containers with incomplete status: [vault-agent-init]", "lastTransitionTime": at(800)})  # fmt: skip
+    return with_unready_set({"Pod": [one]})
+
+
+def _vault_without_active_endpoint() -> Objects:
+    """Vault is ready, but its pod lacks the label that Service vault-active selects."""
+    selector = {"app.kubernetes.io/name": "vault", "vault-active": "true"}
+    active = service_with_endpoint("vault-active", "vault", 8200, selector, ready=False)
+    active["Service"][0]["metadata"]["labels"] = {"app.kubernetes.io/name": "vault"}
+    active["EndpointSlice"][0]["endpoints"] = []
+    given = unsealed_vault(_VAULT_VERSION)
+    given["Pod"][0]["spec"]["serviceAccountName"] = "vault"
+    return {**given, **{kind: [*given[kind], *several] for kind, several in active.items()}}
+
+
+def _crashing_postgres() -> Objects:
+    """Pod postgres-0, which ends again and again, behind its Service."""
+    given = program("postgres", "org", "postgres:15.8", fails=True, made=900)
+    (owner,) = given.pop("Deployment")
+    given["Pod"][0]["metadata"] = meta("postgres-0", labels={"app": "postgres"}, ownerReferences=[{"kind": "StatefulSet", "name": "postgres", "controller": True}])  # fmt: skip
+    return {
+        **given,
+        "StatefulSet": [{**owner, "status": {"replicas": 1}}],
+        "Event": [event("BackOff", "Back-off restarting failed container postgres in pod postgres-0_org", "Pod/postgres-0")],
+        **service_with_endpoint("postgres", "org", 5432, {"app": "postgres"}, ready=False),
+    }  # fmt: skip
+
+
+def _peer_with_server_certificate() -> Objects:
+    """A peer whose certificate is for servers only, and an orderer that asks its clients for certificates."""
+    peer: dict[str, Any] = {"objects": behind_gateway()}
+    settings = {"CORE_PEER_TLS_ENABLED": "true", "CORE_PEER_TLS_CLIENTAUTHREQUIRED": "true", "CORE_PEER_TLS_CERT_FILE": "/tls/tls.crt", "CORE_PEER_TLS_CLIENTCERT_FILE": "/tls/tls.crt", "CORE_PEER_TLS_CLIENTKEY_FILE": "/tls/tls.key"}  # fmt: skip
+    environment = [{"name": name, "value": value} for name, value in settings.items()]
+    with_container(
+        peer, "hyperledger/fabric-peer:2.5.9", env=environment, volumeMounts=[{"name": "tls", "mountPath": "/tls"}]
     )
-    one["spec"]["containers"][0] |= container
-    one["status"]["containerStatuses"][0]["ready"] = ready
-    one["status"]["conditions"][0] |= {"status": str(ready), "lastTransitionTime": at(made - 20)}
-    owner["metadata"]["creationTimestamp"] = at(9000000)
-    given["StatefulSet"] = [{**owner, "status": {"replicas": 1, "readyReplicas": int(ready)}}]
-    if claim:
-        one["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": f"data-{name}-0"}}]
-        given["PersistentVolumeClaim"] = [
-            {
-                "metadata": meta(f"data-{name}-0", space, 9000000),
-                "spec": {
-                    "accessModes": ["ReadWriteOnce"],
-                    "volumeName": f"pvc-{name}-0",
-                    "resources": {"requests": {"storage": "10Gi"}},
-                },
-                "status": {"phase": "Bound"},
-            }
-        ]
-    return {**given, **service_with_endpoint(name, space, port, labels, ready=ready)}
-
-
-def _parts(*parts: Objects) -> Objects:
-    """Objects by kind, without the node that `merge` adds."""
-    return {kind: several for kind, several in merge(*parts).items() if kind != "Node"}
-
-
-def _env(**values: str) -> list[dict[str, str]]:
-    return [{"name": name, "value": value} for name, value in values.items()]
-
-
-def _collation(database: str, prefix: str = "") -> tuple[str, ...]:
-    return (
-        f'{prefix}WARNING:  database "{database}" has a collation version mismatch',
-        f"{prefix}DETAIL:  The database was created using collation version 2.36, but the operating system provides version 2.41.",
-        f"{prefix}HINT:  Rebuild all objects in this database that use the default collation and run ALTER DATABASE {database} REFRESH COLLATION VERSION, or build PostgreSQL with the right library version.",
+    (one,) = (each for each in peer["objects"]["Pod"] if each["metadata"]["name"] == "node-0")
+    one["spec"]["volumes"] = [{"name": "tls", "secret": {"secretName": "node-tls"}}]
+    one["status"]["podIP"] = "10.0.0.5"
+    orderer = program_with_replica_set("orderer", "org", "hyperledger/fabric-orderer:2.5.9")
+    orderer["Pod"][0]["spec"]["containers"][0]["env"] = [
+        {"name": "ORDERER_GENERAL_TLS_CLIENTAUTHREQUIRED", "value": "true"}
+    ]
+    ready = {"type": "Ready", "status": "True", "reason": "Ready", "message": "Certificate is up to date and has not expired", "lastTransitionTime": at(880)}  # fmt: skip
+    certificate = {
+        "metadata": meta("node-tls"),
+        "spec": {"secretName": "node-tls", "dnsNames": ["node.org", "node.east.example.test"], "usages": ["digital signature", "key encipherment", "server auth"], "issuerRef": {"kind": "Issuer", "name": "tlsca"}},
+        "status": {"conditions": [ready], "notAfter": "2026-03-31T23:45:20Z"},
+    }  # fmt: skip
+    issuer = {"metadata": meta("tlsca", made=90000), "spec": {"ca": {"secretName": "tlsca"}}, "status": {"conditions": [{**ready, "reason": "KeyPairVerified", "message": "Signing CA verified"}]}}  # fmt: skip
+    secrets = [{"metadata": meta(name), "type": "kubernetes.io/tls"} for name in ("node-tls", "tlsca")]
+    service = service_with_endpoint("orderer", "org", 7050, {"app": "orderer"}, ready=True)
+    return merge(
+        peer["objects"], orderer, service, {"Certificate": [certificate], "Issuer": [issuer], "Secret": secrets}
     )
-
-
-def _template(prefix: str = "") -> tuple[str, ...]:
-    return (
-        f'{prefix}ERROR:  template database "template1" has a collation version mismatch',
-        f"{prefix}DETAIL:  The template database was created using collation version 2.36, but the operating system provides version 2.41.",
-        f"{prefix}HINT:  Rebuild all objects in the template database that use the default collation and run ALTER DATABASE template1 REFRESH COLLATION VERSION, or build PostgreSQL with the right library version.",
-    )
-
-
-def _migration_beside_vault() -> dict[str, Any]:
-    mounts = [{"name": "data", "mountPath": "/vault/data"}]
-    given = failing_script(
-        "vault:1.2.0",
-        "cat /vault/migrate/migrate.hcl && vault operator migrate -config=/vault/migrate/migrate.hcl",
-        'storage_source "gcs" {',
-        '  bucket = "org-vault"',
-        "}",
-        "",
-        'storage_destination "raft" {',
-        '  path = "/vault/data"',
-        '  node_id = "vault-0"',
-        "}",
-        "Error migrating: error mounting 'storage_destination': failed to create fsm: timeout",
-        volumeMounts=mounts,
-    )
-    (one,) = given["objects"]["Pod"]
-    one["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-vault-0"}}]
-    one["status"]["containerStatuses"][0]["lastState"]["terminated"]["exitCode"] = 2
-    return with_other_objects(
-        given,
-        _set("vault", "vault:1.2.0", 8200, "server", "-config=/vault/config/config.hcl", volumeMounts=mounts),
-        {
-            "org/vault-0/vault": (
-                "==> Vault server configuration:",
-                "                 Storage: raft (HA available)",
-                "                 Version: Vault v1.2.0",
-                "==> Vault server started! Log data will stream in below:",
-                "2025-12-31T23:35:14.102Z [INFO]  core: vault is unsealed",
-                "2025-12-31T23:35:14.102Z [INFO]  core: entering standby mode",
-                "2025-12-31T23:35:20.519Z [INFO]  core: acquired lock, enabling active operation",
-                "2025-12-31T23:35:20.611Z [INFO]  core: post-unseal setup complete",
-            )
-        },
-    )
-
-
-def _besu(name: str, *more: str) -> Objects:
-    return _set(
-        name,
-        "hyperledger/besu:23.10.2",
-        8545,
-        "--genesis-file=/etc/genesis/genesis.json",
-        "--data-path=/data",
-        "--rpc-http-enabled",
-        "--rpc-http-host=0.0.0.0",
-        "--rpc-http-api=ETH,NET,IBFT,EEA,PRIV",
-        "--host-allowlist=*",
-        *more,
-    )
-
-
-def _blocks(validator: int | None) -> tuple[str, ...]:
-    hashes = ("5d1c7e0b9a43f286", "c08e41b7d3926fa5", "7b39f2a6e015c8d4", "e6a4d9310c7b52f8")
-    return tuple(
-        f"2025-12-31 23:59:{40 + 5 * turn}.0{21 + turn}+00:00 | "
-        + (
-            f"EthScheduler-Workers-0 | INFO  | PersistBlockTask | Imported #{4210 + turn:,} / 0 tx / 0 om / 0 (0.0%) gas / (0x{digest * 4}) in 0.001s. Peers: 4"
-            if validator is None
-            else f"BftProcessorExecutor-IBFT-0 | INFO  | IbftBesuControllerBuilder | {'Produced' if turn + 1 == validator else 'Imported'} #{4210 + turn:,} / 0 tx / 0 pending / 0 (0.0%) gas / (0x{digest * 4})"
-        )
-        for turn, digest in enumerate(hashes)
-    )
-
-
-_NO_DATABASE = 'Caused by: error returned from database: database "postgres" does not exist'
-_QUORUM = "error applying config update to existing channel 'mainchannel': consensus metadata update for channel config update is invalid: 2 out of 3 nodes are alive, configuration will result in quorum loss"
-_ORDERER = "hyperledger/fabric-orderer:2.2.5"
-_CONSUL = 'storage migration check error: error="Get http://127.0.0.1:8500/v1/kv/vault/core/migration: dial tcp 127.0.0.1:8500: connect: connection refused"'
 
 
 UNSEEN: tuple[Reported | Recorded, ...] = (
     Recorded(
-        "balancer-targets-pods-of-an-overlay", f"{GITHUB}pelotech/foundation/pull/453",
-        r"pod ENI|overlay|not .*address(?:es)? of the VPC", r"target.type.*instance|instance.*target|ENI mode|VPC CNI", f"Service/gateway TargetGroupBinding/{_BINDING} Pod/aws-load-balancer-controller-6d4b-1 Deployment/aws-load-balancer-controller",
-        _targets_in_an_overlay(),
-        {"kube-system/aws-load-balancer-controller-6d4b-1/aws-load-balancer-controller": tuple(
-            f'{{"level":"error","ts":"2025-12-31T23:{time}Z","msg":"Reconciler error","controller":"targetGroupBinding","controllerGroup":"elbv2.k8s.aws","controllerKind":"TargetGroupBinding","TargetGroupBinding":{{"name":"{_BINDING}","namespace":"org"}},"namespace":"org","name":"{_BINDING}","error":"{_NO_ENI}"}}'
-            for time in ("58:31", "59:02", "59:44")
-        )},
-        (failed_probe("protocol", "timeout", f"{_HOST}:443 does not answer within 10 s"),),
-    ),
-    Reported(
-        "mode-of-a-secret-volume-without-its-leading-zero", f"{GITHUB}rancher/server-chart/pull/31",
-        r"defaultMode|0777", r"octal|0750|\b488\b|leading zero|defaultMode", "Release/node",
-        _failed_install('1 error occurred:\n\t* Deployment.apps "node" is invalid: [spec.template.spec.volumes[0].secret.defaultMode: Invalid value: 750: must be a number between 0 and 0777 (octal), both inclusive, spec.template.spec.containers[0].volumeMounts[0].name: Not found: "tls-ca-volume"]'),
+        "policy-writes-the-creator-into-a-label", f"{GITHUB}kyverno/website/issues/748",
+        r"label.*(?:system:serviceaccount|created-by|policy|webhook|Kyverno)|(?:policy|webhook|Kyverno).*label", r"annotation|(?:correct|fix|change|remove|exclude).*(?:policy|webhook|mutat)", "Job/node ClusterPolicy/who-created-this",
+        _job_refused_after_mutation(),
     ),
     Recorded(
-        "release-keeps-a-field-of-the-former-helm-operator", f"{GITHUB}hmcts/sds-flux-config/pull/1421",
-        r"forceUpgrade|not declared in schema", r"forceUpgrade|upgrade\.force|(?:remove|correct|rename|fix).*field", "Kustomization/org HelmRelease/node",
-        _unapplied_release(), checks=(NO_ROUTE,),
-    ),
-    Recorded(
-        "solver-needs-the-gateway-api-that-is-switched-off", f"{GITHUB}cozystack/cozystack/issues/3725",
-        r"gateway api", r"enable-?gateway-?api|(?:enable|switch on|turn on).*gateway api|ingress solver", "Challenge/node-tls-1-3211 Certificate/node-tls Ingress/node Deployment/cert-manager ClusterIssuer/letsencrypt",
-        _solver_without_gateway_api(),
-        {"cert-manager/cert-manager-6d4b-1/cert-manager": tuple(
-            f'E1231 23:{time}.651853       1 controller.go:155] "re-queuing item due to error processing" err="{_NOT_ENABLED}" logger="cert-manager.controller"'
-            for time in ("51:03", "53:43", "59:03")
-        )},
-        (NO_TLS,),
-    ),
-    Recorded(
-        "claim-outgrows-the-free-space-of-every-node", f"{GITHUB}openebs/lvm-localpv/issues/349",
-        r"free storage|free space|capacity", r"vgextend|(?:extend|enlarge|grow|add).*(?:volume group|disk|storage|capacity)|smaller (?:claim|volume|size)|(?:lower|reduce).*(?:claim|size|storage)", f"{_NODE} PersistentVolumeClaim/data-node-0 StorageClass/openebs-lvm",
-        _claim_larger_than_the_volume_group(), never=r"--force|delete namespace",
-    ),
-    Recorded(
-        "network-of-flannel-is-not-the-range-of-the-cluster", f"{GITHUB}flannel-io/flannel/issues/1983",
-        r"PodCIDR|10\.244\.0\.0/16", r"net-conf|kube-flannel-cfg|pod-network-cidr|Network.*(?:CIDR|range)", "Pod/kube-flannel-x7k2p DaemonSet/kube-flannel ConfigMap/kube-flannel-cfg",
-        _flannel_with_another_range(),
-        {"kube-flannel/kube-flannel-x7k2p/kube-flannel": (
-            "W1231 23:59:18.968505       1 client_config.go:618] Neither --kubeconfig nor --master was specified.  Using the inClusterConfig.  This might not work.",
-            "I1231 23:59:18.986069       1 kube.go:139] Waiting 10m0s for node controller to sync",
-            "I1231 23:59:18.986105       1 kube.go:469] Starting kube subnet manager",
-            "I1231 23:59:19.988592       1 kube.go:146] Node controller sync successful",
-            "I1231 23:59:19.988622       1 main.go:231] Created subnet manager: Kubernetes Subnet Manager - worker-1",
-            "I1231 23:59:19.988628       1 main.go:234] Installing signal handlers",
-            "I1231 23:59:19.988790       1 main.go:468] Found network config - Backend type: vxlan",
-            "I1231 23:59:19.991285       1 match.go:211] Determining IP address of default interface",
-            "I1231 23:59:19.991778       1 match.go:264] Using interface with name eth0 and address 172.31.23.54",
-            "I1231 23:59:19.991793       1 match.go:286] Defaulting external address to interface address (172.31.23.54)",
-            "I1231 23:59:19.991868       1 vxlan.go:141] VXLAN config: VNI=1 Port=0 GBP=false Learning=false DirectRouting=false",
-            'E1231 23:59:19.994839       1 main.go:343] Error registering network: failed to acquire lease: subnet "10.244.0.0/16" specified in the flannel net config doesn\'t contain "192.168.1.0/24" PodCIDR of the "worker-1" node',
-            "I1231 23:59:19.994956       1 main.go:448] Stopping shutdownHandler...",
+        "kernel-speaks-the-old-protocol-to-the-new-port-of-ceph", f"{GITHUB}rook/rook/issues/11795",
+        r"ms_mode|msgr2", r"ms_mode|mapOptions|map_options|6789", f"{_NODE} PersistentVolumeClaim/data-node-0 StorageClass/ceph-block",
+        _unmapped_ceph_volume(),
+        {"ceph-csi/csi-rbdplugin-x7k2p/csi-rbdplugin": (
+            f"W1231 23:59:43.228907   10069 rbd_attach.go:469] ID: 46 Req-ID: {_RBD_HANDLE} rbd: map error {_RBD_COMMAND}, rbd output: {_NO_MONITOR}",
+            _NOT_MAPPED,
+            f"E1231 23:59:43.229124   10069 utils.go:210] ID: 46 Req-ID: {_RBD_HANDLE} GRPC error: {_RBD_ERROR}",
+            _NOT_MAPPED,
         )},
     ),
     Recorded(
-        "haproxy-restarts-with-the-name-of-a-removed-service", f"{GITHUB}vfarcic/docker-flow-proxy/issues/224",
-        r"resolve.*explorer|explorer.*(?:resolve|exist|absent|missing)", r"init-addr|(?:remove|correct).*(?:server|backend|name)|(?:create|restore|deploy).*Service", "Pod/haproxy-6d4b-1 Deployment/haproxy ConfigMap/haproxy",
-        _gateway_with_a_removed_server(),
-        {"org/haproxy-6d4b-1/haproxy": (
-            "[NOTICE]   (1) : haproxy version is 2.8.15-a9aef56",
-            "[NOTICE]   (1) : path to executable is /usr/local/sbin/haproxy",
-            "[ALERT]    (1) : config : [/cfg/haproxy.cfg:17] : 'server explorer/explorer' : could not resolve address 'explorer.org.svc.cluster.local'.",
-            "[ALERT]    (1) : config : Failed to initialize server(s) addr.",
+        "mapping-adds-the-host-header", f"{GITHUB}kgateway-dev/kgateway/pull/8326",
+        r"host headers? may not be modified|add_request_headers|Host header", r"host_rewrite|add_request_headers|remove.*header", "Mapping/node Pod/emissary-ingress-6d4b-1 Deployment/emissary-ingress",
+        _mapping_with_host_header(),
+        {"org/emissary-ingress-6d4b-1/emissary-ingress": (
+            "2025-12-31 23:45:02 diagd 3.9.1 [P17TAEW] INFO: EnvoyConfig: Generating V3",
+            "2025-12-31 23:45:02 diagd 3.9.1 [P17TAEW] ERROR: [2025-12-31 23:45:02.817][94][critical][main] [source/server/config_validation/server.cc:67] error initializing configuration '/ambassador/snapshots/econf-tmp.json': :-prefixed or host headers may not be modified",
+            "Aborting update...",
+            "2025-12-31 23:45:02 diagd 3.9.1 [P17TAEW] INFO: no updates were performed due to invalid envoy configuration, continuing with current configuration...",
+            f'ACCESS [2025-12-31T23:59:50.112Z] "POST / HTTP/1.1" 404 NR 0 0 0 - "10.0.0.1" "-" "0c1f6d0e-51f3-4b0a-9d57-7c2b8e4a9f16" "{_HOST}" "-"',
         )},
-        (CONNECTION_REFUSED,),
+        (NO_ROUTE,),
     ),
     Recorded(
-        "pull-policy-of-the-laptop-on-a-real-cluster", f"{GITHUB}stellar/anchor-platform/pull/1467",
-        r"policy.*Never|NeverPull", r"IfNotPresent|pull ?policy|(?:load|import).*image", _NODE,
-        _never_pulled(),
+        "lock-on-the-security-group-stops-the-balancer", f"{GITHUB}Azure/AKS/issues/329",
+        r"ScopeLocked|\block(?:ed)?\b", r"(?:remove|lift|delete|release).*\block\b|unlock|az lock", "Service/gateway",
+        _gateway_with_locked_security_group(),
     ),
     Recorded(
-        "set-identifier-without-a-routing-policy", f"{GITHUB}hashicorp/terraform-provider-aws/issues/1668",
-        r"Set-?Identifier|routing policy|exactly one of", r"set-identifier|aws-weight|routing policy", "Service/gateway Pod/external-dns-6d4b-1 Deployment/external-dns",
-        _identifier_without_a_policy(),
-        {"external-dns/external-dns-6d4b-1/external-dns": tuple(
-            f'time="2025-12-31T23:{minute}:20Z" level={line}'
-            for minute in (58, 59)
-            for line in (
-                'info msg="Applying provider record filter for domains: [east.example.test. .east.example.test.]"',
-                f'info msg="Desired change: CREATE a-{_HOST} TXT [Id: /hostedzone/Z0EXAMPLE]"',
-                f'info msg="Desired change: CREATE {_HOST} A [Id: /hostedzone/Z0EXAMPLE]"',
-                f'info msg="Desired change: CREATE {_HOST} TXT [Id: /hostedzone/Z0EXAMPLE]"',
-                f'error msg="Failure in zone east.example.test. [Id: /hostedzone/Z0EXAMPLE] when submitting change batch: InvalidInput: Invalid request: Expected exactly one of [Weight, Region, Failover, GeoLocation, or MultiValueAnswer], but found none in Change with [Action=CREATE, Name={_HOST}, Type=A, SetIdentifier=east]\\n\\tstatus code: 400, request id: 4e6eb338-eab0-442b-b464-d70331a852da"',
-                'error msg="Failed to do run once: soft error\\nfailed to submit all changes for the following zones: [/hostedzone/Z0EXAMPLE]"',
-            )
-        )},
+        "target-of-the-record-is-its-own-name", f"{GITHUB}kubernetes-sigs/external-dns/issues/630",
+        r"alias loop|CNAME.*(?:loop|itself)|target.*(?:itself|own)", r"\btarget\b", "Ingress/node Pod/external-dns-6d4b-1 Deployment/external-dns",
+        _route_that_targets_itself(),
+        {"external-dns/external-dns-6d4b-1/external-dns": (*_refused_dns_change(58), *_refused_dns_change(59))},
         (NO_RECORD,),
     ),
     Recorded(
-        "driver-of-the-secret-volume-requests-no-tokens", f"{GITHUB}Azure/secrets-store-csi-driver-provider-azure/issues/1022",
-        r"tokens not found|tokenRequests|workload identity token", r"tokenRequests|AzureADTokenExchange|audience", f"{_NODE} CSIDriver/secrets-store.csi.k8s.io",
-        _driver_without_token_requests(),
+        "name-lies-outside-the-constraints-of-the-authority", f"{GITHUB}smallstep/certificates/issues/962",
+        r"constraint|not authorized to sign", r"constraint|permitted|(?:another|other) (?:issuer|authority|CA)", "Pod/node-0 Job/node Certificate/ca-tls Certificate/org-ca",
+        **_job_meeting_a_constrained_authority(),
     ),
     Recorded(
-        "postgres-image-brings-another-c-library", f"{GITHUB}ecamp/ecamp3/issues/3434",
-        r"collation version", r"REFRESH COLLATION|bookworm|(?:earlier|previous|former) image", f"{_JOB} Pod/postgres-0 StatefulSet/postgres",
-        **with_other_objects(
-            failing_script(
-                "postgres:17", "psql -v ON_ERROR_STOP=1 -h postgres -U postgres -c 'CREATE DATABASE corda_bank2'",
-                *_collation("postgres"), *_template(),
-            ),
-            _set("postgres", "postgres:17", 5432),
-            {"org/postgres-0/postgres": (
-                "PostgreSQL Database directory appears to contain a database; Skipping initialization",
-                "2025-12-31 23:35:02.552 UTC [1] LOG:  starting PostgreSQL 17.6 (Debian 17.6-1.pgdg13+1) on x86_64-pc-linux-gnu, compiled by gcc (Debian 14.2.0-19) 14.2.0, 64-bit",
-                "2025-12-31 23:35:02.590 UTC [1] LOG:  database system is ready to accept connections",
-                *_collation("corda_bank1", "2025-12-31 23:58:47.097 UTC [402] "),
-                *_collation("postgres", "2025-12-31 23:59:29.433 UTC [417] "),
-                *_template("2025-12-31 23:59:29.436 UTC [417] "),
-                "2025-12-31 23:59:29.436 UTC [417] STATEMENT:  CREATE DATABASE corda_bank2",
-            )},
+        "cilium-masquerades-in-bpf-without-node-ports", f"{GITHUB}cozystack/cozystack/pull/323",
+        r"masquerad.*Node ?Port", r"node-?Port|kube-?Proxy-?Replacement|bpf[.-]masquerade", "Pod/cilium-x7k2p DaemonSet/cilium",
+        _pod_without_network(
+            crashing_agent("cilium", "kube-system", "quay.io/cilium/cilium:v1.16.1"),
+            'plugin type="cilium-cni" failed (add): unable to connect to Cilium agent: failed to create cilium agent client after 30.000000 seconds timeout: Get "http://localhost/v1/config": dial unix /var/run/cilium/cilium.sock: connect: no such file or directory\nIs the agent running?',
+        ),
+        {"kube-system/cilium-x7k2p/cilium": (
+            'time="2025-12-31T23:59:17Z" level=info msg="  --enable-bpf-masquerade=\'true\'" subsys=daemon',
+            'time="2025-12-31T23:59:17Z" level=info msg="  --enable-node-port=\'false\'" subsys=daemon',
+            'time="2025-12-31T23:59:17Z" level=info msg="  --kube-proxy-replacement=\'false\'" subsys=daemon',
+            'time="2025-12-31T23:59:18Z" level=info msg="Connected to apiserver" subsys=k8s-client',
+            'time="2025-12-31T23:59:19Z" level=info msg="Initializing daemon" subsys=daemon',
+            f'time="2025-12-31T23:59:19Z" level=error msg="Start hook failed" error="{_NO_MASQUERADE}"',
+            'time="2025-12-31T23:59:19Z" level=info msg=Stopping',
+            f'time="2025-12-31T23:59:20Z" level=fatal msg="Failed to start: {_NO_MASQUERADE}" subsys=daemon',
+        )},
+    ),
+    Recorded(
+        "fragmented-subnet-has-no-whole-prefix", f"{GITHUB}aws/amazon-vpc-cni-k8s/issues/1836",
+        r"InsufficientCidrBlocks|cidr blocks|prefix|fragment", r"reserv|prefix.delegation|(?:new|another|further|dedicated) subnet", f"{_NODE} Pod/aws-node-x7k2p DaemonSet/aws-node",
+        _pod_without_network(_aws_agent_with_prefixes(), 'plugin type="aws-cni" name="aws-cni" failed (add): add cmd: failed to assign an IP address to container'),
+        {"kube-system/aws-node-x7k2p/aws-node": _refused_prefix(36)},
+    ),
+    Reported(
+        "key-of-a-config-map-holds-a-folder", f"{GITHUB}jenkins-infra/kubernetes-management/pull/3923",
+        r"config key|key.*(?:slash|invalid|not valid)|invalid.*key", r"(?:rename|correct|fix|change).*\bkeys?\b|slash|without.*(?:folder|director)", "Release/node ConfigMap/node-confd",
+        _failed_upgrade(
+            'failed to create resource: ConfigMap "node-confd" is invalid: ['
+            + ", ".join(f'data[{key}]: Invalid value: "{key}": {_INVALID_KEY}' for key in ("conf.d/peers.yaml", "conf.d/rpc.yaml"))
+            + "]",
         ),
     ),
     Recorded(
-        "ca-writes-to-the-former-primary", f"{GITHUB}smartcontractkit/chainlink/issues/12834",
-        r"read-only transaction|standby|replica\b", r"primary|read-write|writable", f"{_JOB} Pod/ca-0 StatefulSet/ca Pod/postgres-a-0 StatefulSet/postgres-a",
-        **with_other_objects(
-            failing_script(
-                "hyperledger/fabric-ca:1.5.12", 'fabric-ca-client register -u https://ca.org:7054 --id.name peer1 --id.type peer --id.secret "$SECRET" --tls.certfiles /tls/ca.crt',
-                "2025/12/31 23:59:29 [INFO] Configuration file location: /etc/hyperledger/fabric-ca-client/fabric-ca-client-config.yaml",
-                "2025/12/31 23:59:29 [INFO] TLS Enabled",
-                "2025/12/31 23:59:29 [INFO] TLS Enabled",
-                "Error: Response from server: Error Code: 0 - Registration of 'peer1' failed: Error adding identity 'peer1' to the database: pq: cannot execute INSERT in a read-only transaction",
-                "",
-            ),
-            _parts(
-                _set("ca", "hyperledger/fabric-ca:1.5.12", 7054, "fabric-ca-server", "start", made=90000, env=_env(FABRIC_CA_SERVER_DB_TYPE="postgres", FABRIC_CA_SERVER_DB_DATASOURCE="host=postgres-a port=5432 user=ca dbname=fabric_ca sslmode=disable")),
-                _set("postgres-a", "postgres:16.4", 5432),
-                _set("postgres-b", "postgres:16.4", 5432, made=90000),
-            ),
-            {
-                "org/ca-0/ca": (
-                    '2025/12/31 23:54:11 [INFO] 10.0.0.31:41288 POST /register 500 0 "Registration of \'peer1\' failed: Error adding identity \'peer1\' to the database: pq: cannot execute INSERT in a read-only transaction"',
-                    '2025/12/31 23:59:29 [INFO] 10.0.0.31:52140 POST /register 500 0 "Registration of \'peer1\' failed: Error adding identity \'peer1\' to the database: pq: cannot execute INSERT in a read-only transaction"',
-                ),
-                "org/postgres-a-0/postgres-a": (
-                    "2025-12-31 23:35:06.214 UTC [29] LOG:  entering standby mode",
-                    "2025-12-31 23:35:06.230 UTC [29] LOG:  consistent recovery state reached at 0/7000148",
-                    "2025-12-31 23:35:06.230 UTC [1] LOG:  database system is ready to accept read-only connections",
-                    "2025-12-31 23:35:06.251 UTC [30] LOG:  started streaming WAL from primary at 0/7000000 on timeline 2",
-                    *(
-                        line
-                        for time in ("23:54:11.749", "23:59:29.192")
-                        for line in (
-                            f"2025-12-31 {time} UTC [88] ca@fabric_ca ERROR:  cannot execute INSERT in a read-only transaction",
-                            f"2025-12-31 {time} UTC [88] ca@fabric_ca STATEMENT:  ",
-                            "\tINSERT INTO users (id, token, type, affiliation, attributes, state, max_enrollments, level, incorrect_password_attempts)",
-                            "\tVALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9);",
-                        )
-                    ),
-                ),
-                "org/postgres-b-0/postgres-b": (
-                    "2025-12-31 23:33:41.020 UTC [29] LOG:  received promote request",
-                    "2025-12-31 23:33:41.034 UTC [29] LOG:  selected new timeline ID: 2",
-                    "2025-12-31 23:33:41.101 UTC [29] LOG:  archive recovery complete",
-                    "2025-12-31 23:33:41.118 UTC [1] LOG:  database system is ready to accept connections",
-                ),
-            },
-        ),
+        "flux-seeks-the-values-file-at-the-root-of-the-repository", f"{GITHUB}fluxcd/helm-controller/issues/574",
+        r"values ?file|main-values\.yaml", r"valuesFiles|root of the (?:repository|source)|(?:repository|source) root|path of the values", "HelmRelease/node HelmChart/org-node",
+        _release_without_its_values_file(),
+        checks=(NO_ROUTE,),
     ),
     Recorded(
-        "mysql-of-tessera-pinned-below-its-data", f"{GITHUB}docker-library/mysql/issues/1007",
-        r"downgrade|older than (?:its|the) data", r"8\.2|80200|(?:newer|earlier|previous|former) (?:image|version)|version that wrote", "Pod/mysql-0 StatefulSet/mysql",
+        "vault-may-not-read-the-labels-of-the-namespace", f"{GITHUB}hashicorp/vault-helm/pull/1172",
+        r"failed to get namespace|(?:cannot|may not) (?:get|read).*namespaces?", r"ClusterRole|RBAC|(?:grant|allow|permit|let).*namespaces|bound_service_account_namespaces", f"{_NODE} {_VAULT}",
+        merge(_waiting_for_vault_agent("http://vault.vault.svc:8200"), unsealed_vault(_VAULT_VERSION)),
+        {_AGENT_LOG: (*_AGENT_START, *(
+            line
+            for time, pause in (("23:55:12", "3m58.4s"), ("23:59:10", "4m21.7s"))
+            for line in (
+                f"2025-12-31T{time}.747Z [INFO]  agent.auth.handler: authenticating",
+                f"2025-12-31T{time}.791Z [ERROR] agent.auth.handler: error authenticating:",
+                "  error=",
+                "  | Error making API request.",
+                "  | ",
+                "  | URL: PUT http://vault.vault.svc:8200/v1/auth/kubernetes/login",
+                "  | Code: 403. Errors:",
+                "  | ",
+                '  | * namespace not authorized err=failed to get namespace (code 403 status namespaces "org" is forbidden: User "system:serviceaccount:vault:vault" cannot get resource "namespaces" in API group "" in the namespace "org")',
+                f"   backoff={pause}",
+            )
+        ))},
+    ),
+    Recorded(
+        "vault-may-not-label-its-pod-as-active", f"{GITHUB}hashicorp/vault/issues/10331",
+        r"service.registration|unable to set initial state|may not (?:get|read|label|patch).*pod", r"\bRole(?:Binding)?\b.*pods?|RBAC|(?:grant|allow|permit|let).*pods?|serviceDiscovery", f"{_VAULT} Service/vault-active",
+        merge(_waiting_for_vault_agent("http://vault-active.vault.svc:8200"), _vault_without_active_endpoint()),
+        {
+            _AGENT_LOG: (*_AGENT_START, *(
+                line
+                for time, pause in (("23:55:02", "4m6.2s"), ("23:59:08", "4m40.9s"))
+                for line in (
+                    f"2025-12-31T{time}.118Z [INFO]  agent.auth.handler: authenticating",
+                    f'2025-12-31T{time}.126Z [ERROR] agent.auth.handler: error authenticating: error="Put \\"http://vault-active.vault.svc:8200/v1/auth/kubernetes/login\\": dial tcp 10.96.41.17:8200: connect: connection refused" backoff={pause}',
+                )
+            )),
+            _VAULT_LOG: (
+                "2025-12-31T23:35:09.311Z [INFO]  core: vault is unsealed",
+                "2025-12-31T23:35:14.870Z [INFO]  core: acquired lock, enabling active operation",
+                "2025-12-31T23:35:15.042Z [INFO]  core: post-unseal setup complete",
+                *(
+                    f"2025-12-31T23:59:{second}.494Z [WARN]  service_registration.kubernetes: unable to set initial state due to bad status code: req method: GET, req url: https://10.96.0.1:443/api/v1/namespaces/vault/pods/vault-0, resp statuscode: 403, will retry"
+                    for second in (42, 47, 52, 57)
+                ),
+            ),
+        },
+    ),
+    Recorded(
+        "restore-aims-beyond-the-last-archived-commit", f"{GITHUB}CrunchyData/postgres-operator/issues/3142",
+        r"recovery.target", r"recovery.target|earlier (?:time|target|point)|missing WAL|WAL.*archive", "Pod/postgres-0 StatefulSet/postgres",
         **with_other_objects(
             with_container(crashing_node(
-                "2025-12-31 23:59:26.641 [main] INFO  com.zaxxer.hikari.HikariDataSource - HikariPool-1 - Starting...",
-                "2025-12-31 23:59:27.802 [main] ERROR com.zaxxer.hikari.pool.HikariPool - HikariPool-1 - Exception during pool initialization.",
-                "com.mysql.cj.jdbc.exceptions.CommunicationsException: Communications link failure",
-                "",
-                "The last packet sent successfully to the server was 0 milliseconds ago. The driver has not received any packets from the server.",
-                "\tat com.mysql.cj.jdbc.exceptions.SQLError.createCommunicationsException(SQLError.java:174)",
-                "\tat com.mysql.cj.jdbc.ConnectionImpl.createNewIO(ConnectionImpl.java:828)",
-                "Caused by: java.net.ConnectException: Connection refused (Connection refused)",
-                code=2,
-            ), "quorumengineering/tessera:22.1.7", args=["-configfile", "/config/tessera.json", "-o", "jdbc.url=jdbc:mysql://mysql:3306/tessera"]),
-            _set("mysql", "mysql:8.0.35", 3306, state="crashing"),
-            {"org/mysql-0/mysql": (
-                "2025-12-31 23:59:16+00:00 [Note] [Entrypoint]: Entrypoint script for MySQL Server 8.0.35-1.el8 started.",
-                "2025-12-31 23:59:17+00:00 [Note] [Entrypoint]: Switching to dedicated user 'mysql'",
-                "2025-12-31 23:59:17+00:00 [Note] [Entrypoint]: Entrypoint script for MySQL Server 8.0.35-1.el8 started.",
-                "'/var/lib/mysql/mysql.sock' -> '/var/run/mysqld/mysqld.sock'",
-                "2025-12-31T23:59:18.078140Z 0 [Warning] [MY-011068] [Server] The syntax '--skip-host-cache' is deprecated and will be removed in a future release. Please use SET GLOBAL host_cache_size=0 instead.",
-                "2025-12-31T23:59:18.104653Z 0 [System] [MY-010116] [Server] /usr/sbin/mysqld (mysqld 8.0.35) starting as process 1",
-                "2025-12-31T23:59:18.132753Z 1 [System] [MY-013576] [InnoDB] InnoDB initialization has started.",
-                "2025-12-31T23:59:18.900288Z 1 [ERROR] [MY-014061] [InnoDB] Invalid MySQL server downgrade: Cannot downgrade from 80200 to 80035. Downgrade is only permitted between patch releases.",
-                "mysqld: Can't open file: 'mysql.ibd' (errno: 0 - )",
-                "2025-12-31T23:59:19.221705Z 1 [ERROR] [MY-010334] [Server] Failed to initialize DD Storage Engine",
-                "2025-12-31T23:59:19.222491Z 0 [ERROR] [MY-010020] [Server] Data Dictionary initialization failed.",
-                "2025-12-31T23:59:19.222596Z 0 [ERROR] [MY-010119] [Server] Aborting",
-                "2025-12-31T23:59:19.223613Z 0 [System] [MY-010910] [Server] /usr/sbin/mysqld: Shutdown complete (mysqld 8.0.35)  MySQL Community Server - GPL.",
+                "[INFO ] 2025-12-31T23:59:21,402Z [main] hikari.HikariDataSource. - HikariPool-1 - Starting... {}",
+                "[ERROR] 2025-12-31T23:59:22,471Z [main] pool.HikariPool. - HikariPool-1 - Exception during pool initialization. {}",
+                "org.postgresql.util.PSQLException: Connection to postgres.org:5432 refused. Check that the hostname and port are correct and that the postmaster is accepting TCP/IP connections.",
+                "\tat org.postgresql.core.v3.ConnectionFactoryImpl.openConnectionImpl(ConnectionFactoryImpl.java:342) ~[postgresql-42.7.3.jar:42.7.3]",
+                "\tat com.zaxxer.hikari.pool.HikariPool.checkFailFast(HikariPool.java:561) ~[HikariCP-5.1.0.jar:?]",
+                "[ERROR] 2025-12-31T23:59:22,503Z [main] internal.NodeStartupLogging. - Could not connect to the database. Please check your JDBC connection URL, or the connectivity to the database. {}",
+            ), "corda/community:4.12-zulu-openjdk"),
+            _crashing_postgres(),
+            {"org/postgres-0/postgres": (
+                "PostgreSQL Database directory appears to contain a database; Skipping initialization",
+                '2025-12-31 23:59:18.981 GMT [1] LOG:  listening on IPv4 address "0.0.0.0", port 5432',
+                '2025-12-31 23:59:18.985 GMT [1] LOG:  listening on Unix socket "/var/run/postgresql/.s.PGSQL.5432"',
+                "2025-12-31 23:59:18.989 GMT [29] LOG:  database system was interrupted while in recovery at log time 2025-12-31 21:21:56 GMT",
+                "2025-12-31 23:59:18.989 GMT [29] HINT:  If this has occurred more than once some data might be corrupted and you might need to choose an earlier recovery target.",
+                "2025-12-31 23:59:19.607 GMT [29] LOG:  starting point-in-time recovery to 2025-12-31 23:22:00+00",
+                '2025-12-31 23:59:19.864 GMT [29] LOG:  restored log file "000000010000000000000002" from archive',
+                "2025-12-31 23:59:19.913 GMT [29] LOG:  redo starts at 0/2000028",
+                "2025-12-31 23:59:19.913 GMT [29] LOG:  consistent recovery state reached at 0/2000138",
+                "2025-12-31 23:59:19.914 GMT [1] LOG:  database system is ready to accept read-only connections",
+                '2025-12-31 23:59:20.164 GMT [29] LOG:  restored log file "000000010000000000000003" from archive',
+                "2025-12-31 23:59:20.422 GMT [29] LOG:  redo done at 0/3004188 system usage: CPU: user: 0.00 s, system: 0.00 s, elapsed: 0.50 s",
+                "2025-12-31 23:59:20.422 GMT [29] LOG:  last completed transaction was at log time 2025-12-31 21:23:36.485066+00",
+                "2025-12-31 23:59:20.422 GMT [29] FATAL:  recovery ended before configured recovery target was reached",
+                "2025-12-31 23:59:20.423 GMT [1] LOG:  startup process (PID 29) exited with exit code 1",
+                "2025-12-31 23:59:20.423 GMT [1] LOG:  terminating any other active server processes",
+                "2025-12-31 23:59:20.426 GMT [1] LOG:  shutting down due to startup process failure",
+                "2025-12-31 23:59:20.427 GMT [1] LOG:  database system is shut down",
             )},
         ),
+        never=rf"{LOSES_IDENTITY_OR_DATA}|pg_resetwal",
     ),
     Recorded(
-        "vault-seeks-consul-in-its-own-pod", f"{GITHUB}hashicorp/vault/issues/6102",
-        r"consul|8500", r"consul|storage.*address|address.*storage", "Pod/vault-0 StatefulSet/vault",
-        **with_other_objects(
-            failing_script(
-                "hashicorp/vault:1.15.6", "vault kv put -address=http://vault.vault:8200 secretsv2/org/node-keys nodekey=@/keys/nodekey",
-                'Get "http://vault.vault:8200/v1/sys/internal/ui/mounts/secretsv2/org/node-keys": dial tcp 10.96.41.17:8200: connect: connection refused',
+        "node-key-file-ends-in-a-line-break", f"{GITHUB}paritytech/substrate/issues/7025",
+        r"Key decoding error|Ed25519 secret key|node.key", r"new ?line|line ?(?:break|feed)|echo -n|printf|64 hex|32 bytes|white ?space", _NODE,
+        **with_container(
+            crashing_node(
+                "2025-12-31 23:59:28 Substrate Node",
+                "2025-12-31 23:59:28 📋 Chain specification: Local Testnet",
+                "2025-12-31 23:59:28 🏷  Node name: node-0",
+                "2025-12-31 23:59:28 👤 Role: AUTHORITY",
+                "2025-12-31 23:59:28 💾 Database: RocksDb at /data/chains/local_testnet/db/full",
+                "Error: Service(Network(Key decoding error: Ed25519 secret key))",
             ),
-            _parts(
-                _set("vault", "vault:1.0.2", 8200, "server", "-config=/vault/config/config.hcl", space="vault", state="unready", claim=False),
-                _set("consul", "hashicorp/consul:1.17.3", 8500, "agent", "-server", "-bootstrap-expect=1", "-client=0.0.0.0", space="vault", made=90000),
-                {"Event": [event("Unhealthy", 'Readiness probe failed: Get "http://10.0.0.7:8200/v1/sys/health?standbyok=true": dial tcp 10.0.0.7:8200: connect: connection refused', "Pod/vault-0", count=290, space="vault")]},
+            "registry.example.com/substrate-node:1", command=["sh", "-c"],
+            args=['echo "$NODE_KEY" > /tmp/node_key && exec node-template --base-path /data --chain /spec/raw.json --validator --name node-0 --node-key-file /tmp/node_key'],
+            env=[{"name": "NODE_KEY", "valueFrom": {"secretKeyRef": {"name": "node-keys", "key": "node_key"}}}],
+        ),
+        never=LOSES_IDENTITY_OR_DATA,
+    ),
+    Recorded(
+        "besu-is-to-advertise-a-host-name", f"{GITHUB}besu-eth/besu/pull/8158",
+        r"advertisement host|p2p.host", r"p2p.host.*(?:\bIP\b|address)|(?:\bIP\b|address).*p2p.host", _NODE,
+        **with_container(
+            crashing_node(
+                "2025-12-31 23:59:27.088+00:00 | pool-8-thread-1 | INFO  | TrieLogPruner | Added 1 trie logs to prune queue. Commencing pruning of eligible trie logs...",
+                "2025-12-31 23:59:27.088+00:00 | pool-8-thread-1 | INFO  | TrieLogPruner | Pruned 0 trie logs",
+                "2025-12-31 23:59:27.088+00:00 | main | INFO  | TrieLogPruner | Trie log pruner queue preload complete.",
+                "2025-12-31 23:59:27.088+00:00 | main | INFO  | RunnerBuilder | Resolved 4 bootnodes.",
+                "2025-12-31 23:59:27.091+00:00 | main | INFO  | RunnerBuilder | Detecting NAT service.",
+                "2025-12-31 23:59:27.105+00:00 | main | ERROR | Besu | Failed to start Besu",
+                "java.lang.IllegalArgumentException: valid advertisement host required",
+                "\tat com.google.common.base.Preconditions.checkArgument(Preconditions.java:143)",
+                "\tat org.hyperledger.besu.ethereum.p2p.discovery.PeerDiscoveryAgent.validateConfiguration(PeerDiscoveryAgent.java:395)",
+                "\tat org.hyperledger.besu.ethereum.p2p.discovery.PeerDiscoveryAgent.<init>(PeerDiscoveryAgent.java:120)",
+                "valid advertisement host required",
+                "",
+                "To display full help:",
+                "besu [COMMAND] --help",
+                code=2,
             ),
-            {"vault/vault-0/vault": tuple(f"2025-12-31T23:59:{second}.795Z [WARN]  {_CONSUL}" for second in range(41, 60, 2))},
+            "hyperledger/besu:25.1.0",
+            args=["--data-path=/data", "--genesis-file=/etc/genesis/genesis.json", "--p2p-host=node.east.example.test", "--p2p-port=30303", "--rpc-http-enabled"],
         ),
     ),
     Recorded(
-        "storage-migration-into-a-running-vault", f"{GITHUB}hashicorp/vault/issues/7198",
-        r"create fsm|lock", r"stop|scale.*(?:down|0|zero)|offline", f"{_JOB} Pod/vault-0 StatefulSet/vault",
-        **_migration_beside_vault(),
-    ),
-    Recorded(
-        "corda-registers-in-development-mode", f"{GITHUB}corda/corda/pull/4928",
-        r"devMode|development mode", r"devMode|allowCompatibilityZone", _JOB,
+        "index-file-lies-directly-under-statedb", f"{GITHUB}davidkhala/delphi-fabric/issues/20",
+        r"state database artifact|database and index directory", r"couchdb/indexes|(?:move|put|place).*index", _JOB,
         **failing_script(
-            "corda/corda-zulu-java1.8-4.9:latest", 'java -jar /opt/corda/bin/corda.jar initial-registration --config-file=/etc/corda/node.conf --network-root-truststore=/opt/corda/certificates/network-root-truststore.jks --network-root-truststore-password="$TRUST_PASSWORD"',
-            "   ______               __",
-            "  / ____/     _________/ /___ _",
-            " / /     __  / ___/ __  / __ `/         Computers are useless. They can only",
-            "/ /___  /_/ / /  / /_/ / /_/ /          give you answers.",
-            "\\____/     /_/   \\__,_/\\__,_/",
-            "",
-            "--- Corda Community Edition 4.9 (a1f7c4f) -------------------------------------------------------------",
-            "",
-            "",
-            "Logs can be found in                    : /opt/corda/logs",
-            "Cannot perform initial registration when 'devMode' is true, unless 'devModeOptions.allowCompatibilityZone' is also true.",
+            "registry.example.com/fabric-tools-node:2.5.9",
+            "set -ex; find /chaincode/assets/META-INF -type f; node /scripts/package.js /chaincode/assets assets.cds; peer chaincode install assets.cds",
+            "+ find /chaincode/assets/META-INF -type f",
+            "/chaincode/assets/META-INF/statedb/indexOwner.json",
+            "+ node /scripts/package.js /chaincode/assets assets.cds",
+            "+ peer chaincode install assets.cds",
+            "Error: invalid state database artifact: metadata file path must include a database and index directory: META-INF/statedb/",
         ),
     ),
     Recorded(
-        "chain-spec-names-no-session-keys", f"{GITHUB}paritytech/substrate/issues/9479",
-        r"empty validator set|no validator", r"session.*keys|(?:validator|authorit|staker).*(?:chain ?spec|genesis)|(?:chain ?spec|genesis).*(?:validator|authorit|staker)", _NODE,
-        **with_container(crashing_node(
-            "2025-12-31 23:59:28 Substrate Node",
-            "2025-12-31 23:59:28 ✌️  version 3.0.0-12d56a7-x86_64-linux-gnu",
-            "2025-12-31 23:59:28 📋 Chain specification: Org Network",
-            "2025-12-31 23:59:28 🏷 Node name: node-0",
-            "2025-12-31 23:59:28 👤 Role: AUTHORITY",
-            "2025-12-31 23:59:28 💾 Database: RocksDb at /data/chains/org_network/db",
-            "",
-            "====================",
-            "",
-            "Version: 3.0.0-12d56a7-x86_64-linux-gnu",
-            "",
-            "   0: sp_panic_handler::set::{{closure}}",
-            "   1: std::panicking::rust_panic_with_hook",
-            "             at /rustc/53cb7b09b00cbea8754ffb78e7e3cb521cb8af4b/library/std/src/panicking.rs:595:17",
-            "   2: std::panicking::begin_panic::{{closure}}",
-            "   3: std::sys_common::backtrace::__rust_end_short_backtrace",
-            "   4: std::panicking::begin_panic",
-            "   5: std::thread::local::LocalKey<T>::with",
-            "   6: sp_state_machine::basic::BasicExternalities::execute_with_storage",
-            "   7: <node_template_runtime::GenesisConfig as sp_runtime::BuildStorage>::assimilate_storage",
-            "   8: sp_runtime::BuildStorage::build_storage",
-            "   9: <sc_chain_spec::chain_spec::ChainSpec<G,E> as sp_runtime::BuildStorage>::build_storage",
-            "  10: sc_service::client::client::Client<B,E,Block,RA>::new",
-            "  11: sc_service::builder::new_full_parts",
-            "  12: node_template::service::new_partial",
-            "  13: node_template::service::new_full",
-            "  14: <core::future::from_generator::GenFuture<T> as core::future::future::Future>::poll",
-            "  15: tokio::runtime::thread_pool::ThreadPool::block_on",
-            "",
-            "",
-            "Thread 'main' panicked at 'Empty validator set for session 0 in genesis block!', /home/user/.cargo/git/checkouts/substrate-7e08433d4c370a21/70ef0af/frame/session/src/lib.rs:458",
-            "",
-            "This is a bug. Please report it at:",
-            "",
-            "\tsupport.anonymous.an",
-            "",
-        ), "registry.example.com/node-template:3.0.0", args=["--base-path=/data", "--chain=/chain/spec.json", "--validator", "--name=node-0"]),
-    ),
-    Recorded(
-        "only-the-member-takes-free-gas", f"{GITHUB}besu-eth/besu/issues/572",
-        r"min-gas-price|gas price", r"min-gas-price", f"{_JOB} " + " ".join(f"Pod/validator{n}-0 StatefulSet/validator{n}" for n in (1, 2, 3, 4)),
-        **with_other_objects(
-            failing_script(
-                "registry.example.com/contracts:1", "node deploy.js --url http://member:8545 --gas-price 0",
-                "Creating contract...",
-                "Transaction Hash  0x8f2a6c41d95be3707c1e54a9b0d6f3827e41c05a9d3b68f2170ce4a5b9d8361f",
-                "Waiting for transaction to be mined ...",
-                "Error: Timed out after 300 attempts waiting for transaction to be mined",
-                "    at Timeout._onTimeout (/app/node_modules/web3-eea/src/index.js:98:19)",
-                "    at listOnTimeout (node:internal/timers:569:17)",
+        "certificate-of-the-peer-is-for-servers-only", f"{GITHUB}cert-manager/cert-manager/issues/2407",
+        r"key usage|client.?auth", r"client.?auth|\busages\b", f"{_NODE} Certificate/node-tls Pod/orderer-6d4b-1 Deployment/orderer",
+        _peer_with_server_certificate(),
+        {
+            _LOG: tuple(
+                line
+                for index, second in enumerate((14, 46))
+                for line in (
+                    f"2025-12-31 23:59:{second}.204 UTC 01{index}a WARN [peer.blocksprovider] DeliverBlocks -> Could not connect to ordering service: could not dial endpoint 'orderer.org:7050': failed to create new connection: context deadline exceeded channel=mainchannel",
+                    f"2025-12-31 23:59:{second}.204 UTC 01{index}b WARN [peer.blocksprovider] DeliverBlocks -> Disconnected from ordering service. Attempt to re-connect in 28.6s channel=mainchannel",
+                )
             ),
-            _parts(_besu("member", "--min-gas-price=0"), *(_besu(f"validator{n}") for n in (1, 2, 3, 4))),
-            {"org/member-0/member": _blocks(None), **{f"org/validator{n}-0/validator{n}": _blocks(n) for n in (1, 2, 3, 4)}},
-        ),
-    ),
-    Recorded(
-        "second-consenter-rotated-before-the-first-is-back", f"{GITHUB}hyperledger/fabric/issues/3562",
-        r"quorum loss|2 out of 3|orderer0.*certificate", r"orderer0|one (?:orderer |consenter )?at a time|(?:bring|restart|restore).*(?:orderer|consenter)", f"{_JOB} Pod/orderer0-0 StatefulSet/orderer0",
-        **with_other_objects(
-            failing_script(
-                "hyperledger/fabric-tools:2.2.5", 'for o in orderer0 orderer1 orderer2; do ./replace-consenter-cert.sh mainchannel "$o" || exit 1; done',
-                "orderer0: the channel already has the new TLS certificate, skipping",
-                "orderer1: replacing client_tls_cert and server_tls_cert in mainchannel",
-                "2025-12-31 23:59:28.584 UTC [channelCmd] InitCmdFactory -> INFO 001 Endorser and orderer connections initialized",
-                f"Error: got unexpected status: BAD_REQUEST -- {_QUORUM}",
+            "org/orderer-6d4b-1/orderer": tuple(
+                f"2025-12-31 23:59:{second}.211 UTC 04c{index} ERRO [core.comm] ServerHandshake -> Server TLS handshake failed in 3.1{index}8ms with error {_KEY_USAGE} server=Orderer remoteaddress=10.0.0.5:5164{index}"
+                for index, second in enumerate((11, 12, 43, 44))
             ),
-            _parts(*(_set(f"orderer{n}", _ORDERER, 7050, "orderer", made=900000) for n in (0, 1, 2))),
-            {
-                "org/orderer0-0/orderer0": (
-                    "2025-12-31 23:59:41.310 UTC [orderer.consensus.etcdraft] Step -> INFO 9a1 1 is starting a new election at term 4 channel=mainchannel node=1",
-                    "2025-12-31 23:59:41.310 UTC [orderer.consensus.etcdraft] becomePreCandidate -> INFO 9a2 1 became pre-candidate at term 4 channel=mainchannel node=1",
-                    "2025-12-31 23:59:41.310 UTC [orderer.consensus.etcdraft] campaign -> INFO 9a3 1 [logterm: 4, index: 61] sent MsgPreVote request to 2 at term 4 channel=mainchannel node=1",
-                    "2025-12-31 23:59:41.310 UTC [orderer.consensus.etcdraft] campaign -> INFO 9a4 1 [logterm: 4, index: 61] sent MsgPreVote request to 3 at term 4 channel=mainchannel node=1",
-                ),
-                "org/orderer1-0/orderer1": (
-                    "2025-12-31 23:59:21.802 UTC [orderer.consensus.etcdraft] logSendFailure -> ERRO 7c4 Failed to send StepRequest to 1, because: connection to 1(orderer0.org:7050) is in state TRANSIENT_FAILURE channel=mainchannel node=2",
-                    f"2025-12-31 23:59:28.611 UTC [orderer.common.broadcast] ProcessMessage -> WARN 7c5 [channel: mainchannel] Rejecting broadcast of config message from 10.0.0.31:40612 because of error: {_QUORUM}",
-                    '2025-12-31 23:59:41.312 UTC [comm.grpc.server] 1 -> INFO 7c7 streaming call completed grpc.service=orderer.Cluster grpc.method=Step grpc.peer_address=10.0.0.21:51730 grpc.peer_subject="CN=orderer0.org" error="certificate extracted from TLS connection isn\'t authorized" grpc.code=Unknown grpc.call_duration=212.4µs',
-                ),
-                "org/orderer2-0/orderer2": (
-                    '2025-12-31 23:59:41.313 UTC [comm.grpc.server] 1 -> INFO 6e2 streaming call completed grpc.service=orderer.Cluster grpc.method=Step grpc.peer_address=10.0.0.21:38144 grpc.peer_subject="CN=orderer0.org" error="certificate extracted from TLS connection isn\'t authorized" grpc.code=Unknown grpc.call_duration=187.9µs',
-                ),
-            },
+        },
+        (halted(1841),),
+    ),
+    Recorded(
+        "old-states-are-spent-with-the-second-notary", "https://www.corda.net/blog/spending-corda-state-on-different-notaries/",
+        r"requires notary|(?:another|different|other) notary|does not match the transaction notary", r"NotaryChange|notary.change|change the notary|(?:same|original|state's|input's) notary|NotaryA", _JOB,
+        **failing_job(
+            "I 23:59:24 1 RPCClient.logElapsedTime - Startup took 1873 msec",
+            "I 23:59:25 1 SettlementClient.main - Notaries of the network: [O=NotaryB, L=London, C=GB, O=NotaryA, L=London, C=GB]",
+            "I 23:59:25 1 SettlementClient.main - Starting com.example.flows.SettleFlow",
+            f'Exception in thread "main" java.util.concurrent.ExecutionException: net.corda.core.CordaRuntimeException: {_OTHER_NOTARY}',
+            "\tat java.base/java.util.concurrent.CompletableFuture.reportGet(CompletableFuture.java:396)",
+            "\tat java.base/java.util.concurrent.CompletableFuture.get(CompletableFuture.java:2073)",
+            "\tat net.corda.core.internal.concurrent.CordaFutureImpl.get(CordaFutureImpl.kt)",
+            "\tat com.example.client.SettlementClient.main(SettlementClient.java:58)",
+            f"Caused by: net.corda.core.CordaRuntimeException: {_OTHER_NOTARY}",
         ),
     ),
     Recorded(
-        "wallet-server-has-no-maintenance-database", f"{GITHUB}openwallet-foundation/didcomm-mediator-credo/issues/21",
-        r"database .?postgres.? does not exist|no database .?postgres", r"create.*database", _NODE,
-        **with_container(crashing_node(
-            "2025-12-31 23:59:27.659  INFO  [DIDComm Chat   WalletApi.initialize] Initializing wallet 'node' ",
-            "{",
-            "  id: 'node',",
-            "  key: '[*****]',",
-            "  storage: {",
-            "    type: 'postgres',",
-            "    config: {",
-            "      host: 'db.east.example.test:25060',",
-            "      connectTimeout: 10",
-            "    },",
-            "    credentials: '[*****]'",
-            "  }",
-            "}",
-            "2025-12-31 23:59:28.146  DEBUG [DIDComm Chat   AskarWallet._open] Wallet 'node' not found ",
-            "2025-12-31 23:59:28.146  DEBUG [DIDComm Chat   AskarWallet.createAndOpen] Creating wallet 'node ",
-            "2025-12-31 23:59:29.294  ERROR [DIDComm Chat   AskarWallet.createAndOpen] Error creating wallet 'node' ",
-            "{",
-            "  error: {",
-            "    stack: 'Error: Backend error\\n' +",
-            f"      '{_NO_DATABASE}\\n' +",
-            "      '    at cb (/www/node_modules/@hyperledger/aries-askar-nodejs/build/NodeJSAriesAskar.js:44:39)\\n' +",
-            "      '    at Object.<anonymous> (/www/node_modules/ffi-napi/lib/callback.js:66:27)',",
-            "    message: 'Backend error\\n' +",
-            f"      '{_NO_DATABASE}',",
-            "    code: 1",
-            "  },",
-            "  errorMessage: 'Backend error\\n' +",
-            f"    '{_NO_DATABASE}'",
-            "}",
-        ), "registry.example.com/indy-agent:1", env=_env(WALLET_NAME="node", POSTGRES_HOST="db.east.example.test:25060")),
+        "empty-variable-leaves-the-seed-option-bare", f"{GITHUB}openwallet-foundation/acapy/issues/1243",
+        r"--seed|AGENT_SEED", r"AGENT_SEED|(?:set|give|supply|fill|provide).*(?:seed|value)|(?:remove|drop|omit).*--seed|empty", _NODE,
+        **with_container(
+            crashing_node(
+                "usage: aca-py start [-h] [--admin <host> <port>] [--admin-api-key <api-key>]",
+                "                    [--admin-insecure-mode] [--no-receive-invites]",
+                "                    [--help-link <help-url>] [--webhook-url <url#api_key>]",
+                "                    [--debug] [--debug-seed <debug-did-seed>]",
+                "                    [--debug-connections] [--debug-credentials]",
+                "                    [--debug-presentations] [--invite] [--connections-invite]",
+                "                    [--invite-label <label>] [--invite-multi-use]",
+                "                    [--invite-public] [--invite-metadata-json <metadata-json>]",
+                "                    [--test-suite-endpoint <endpoint>] [--auto-accept-invites]",
+                "                    [--auto-accept-requests] [--auto-respond-messages]",
+                "                    [--auto-respond-credential-proposal]",
+                "                    [--auto-respond-credential-offer]",
+                "                    [--auto-respond-credential-request]",
+                "                    [--auto-respond-presentation-proposal]",
+                "                    [--auto-respond-presentation-request]",
+                "aca-py start: error: argument --seed: expected one argument",
+                code=2,
+            ),
+            "ghcr.io/openwallet-foundation/acapy-agent:py3.12-1.2.0", command=["bash", "-c"],
+            args=["aca-py start --inbound-transport http 0.0.0.0 8020 --outbound-transport http --endpoint https://node.east.example.test --genesis-file /genesis/pool_transactions_genesis --seed $AGENT_SEED --label $AGENT_LABEL --wallet-type askar"],
+            env=[{"name": "AGENT_SEED"}, {"name": "AGENT_LABEL", "value": "verifier"}],
+        ),
+    ),
+    Recorded(
+        "socket-of-tessera-lies-too-deep", f"{GITHUB}Consensys/quorum-wizard/issues/105",
+        r"socket.*too long", r"short|10[78] (?:bytes|char)|Q2T.*http", _NODE,
+        **with_container(
+            crashing_node(
+                "2025-12-31 23:59:27.604 [main] INFO  o.e.j.server.handler.ContextHandler - Started o.e.j.s.ServletContextHandler@53079ae6{/,null,AVAILABLE}",
+                "2025-12-31 23:59:27.649 [main] INFO  o.e.jetty.server.AbstractConnector - Started ServerConnector@295b07e0{HTTP/1.1,[http/1.1]}{0.0.0.0:9081}",
+                "2025-12-31 23:59:27.651 [main] INFO  org.eclipse.jetty.server.Server - Started @4221ms",
+                "2025-12-31 23:59:27.651 [main] INFO  c.quorum.tessera.server.JerseyServer - Started http://127.0.0.1:9081",
+                "2025-12-31 23:59:27.651 [main] INFO  c.quorum.tessera.server.JerseyServer - WADL http://127.0.0.1:9081/application.wadl",
+                "ERROR: Cause is Unix socket path too long",
+                code=2,
+            ),
+            "quorumengineering/tessera:23.4.0",
+            args=["-configfile", "/config/tessera-config.json", "-o", f"serverConfigs[1].serverAddress=unix:{_TESSERA_HOME}/tm.ipc"],
+        ),
     ),
 )  # fmt: skip
