@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.failing_containers import find_unusual_warning, was_killed
+from bevel_tui.diagnosis.failing_containers import find_unusual_warning, has_killed_container
 from bevel_tui.diagnosis.general_remedies import UNKNOWN_EVENT, find_remedy
 from bevel_tui.diagnosis.kubernetes_messages import core_message
 from bevel_tui.diagnosis.log_patterns import CONNECTIONS
@@ -64,7 +64,9 @@ def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
         yield extended
 
 
-def _list_recent_events(snapshot: ClusterSnapshot, kind: str, reasons: frozenset[str] | None = None) -> list[Object]:
+def _list_recent_events(
+    snapshot: ClusterSnapshot, kind: str, reasons: frozenset[str] | None = None
+) -> tuple[Object, ...]:
     """The recent events about objects of a kind, oldest first. They include objects that no longer exist."""
     key = ("recent events", kind, reasons)
     if key not in snapshot.memo:
@@ -75,8 +77,8 @@ def _list_recent_events(snapshot: ClusterSnapshot, kind: str, reasons: frozenset
             and (reasons is None or event.get("reason") in reasons)
             and snapshot.now - (last_seen(event) or 0.0) < _RECENT
         ]
-        snapshot.memo[key] = sorted(events, key=lambda event: last_seen(event) or 0.0)
-    return list(snapshot.memo[key])
+        snapshot.memo[key] = tuple(sorted(events, key=lambda event: last_seen(event) or 0.0))
+    return tuple(snapshot.memo[key])
 
 
 def _subject_of(event: Object) -> Object:
@@ -165,7 +167,7 @@ def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Circumstan
 def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
     """The report of a node that has killed a process, for a container that was killed without exceeding its limit."""
     pod = _find_pod(snapshot, finding)
-    if finding.code not in {"POD-CRASH", "POD-INIT"} or not was_killed(pod):
+    if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
         return None
     node_name = (pod.get("spec") or {}).get("nodeName")
     for event in reversed(_list_recent_events(snapshot, "Node", NODE_MEMORY)):

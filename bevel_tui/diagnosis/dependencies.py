@@ -35,7 +35,9 @@ from bevel_tui.diagnosis.secret_operators import SECRET_DEFINITIONS, find_store,
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Object, PlannedEndpoint, PlannedStep, Snapshot
 
-ROUTES = ("Ingress", "Mapping", "TCPMapping", "Host")
+#: kinds that lead a host to a Service
+SERVICE_ROUTES = ("Ingress", "Mapping", "TCPMapping")
+ROUTES = (*SERVICE_ROUTES, "Host")
 #: kinds of cert-manager, from the certificate to the proof that the domain is ours
 RELATED = ("Certificate", "CertificateRequest", "Order", "Challenge")
 #: kinds that issue certificates
@@ -152,7 +154,7 @@ class Needs:
             class_name = (obj.get("spec") or {}).get("storageClassName")
             if class_name:
                 yield Thing(thing.cluster, "StorageClass", "", str(class_name))
-        elif thing.kind in {"Ingress", "Mapping", "TCPMapping"}:
+        elif thing.kind in SERVICE_ROUTES:
             for service in backend_services(obj, thing.kind):
                 service_namespace, _, service_name = service.partition("/")
                 yield thing._replace(kind="Service", namespace=service_namespace, name=service_name)
@@ -429,10 +431,8 @@ class Needs:
                 if endpoint.gateway:
                     target_namespace, _, service_name = endpoint.gateway.partition("/")
                     yield Thing(endpoint.cluster, "Service", target_namespace, service_name)
-                inside = endpoint.service.partition(":")[0]
-                service_name, _, target_namespace = inside.partition(".")
-                yield Thing(endpoint.cluster, "Service", target_namespace, service_name)
-                yield from self._find_flux_release(endpoint.cluster, target_namespace, endpoint.release)
+                yield Thing(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
+                yield from self._find_flux_release(endpoint.cluster, endpoint.service_namespace, endpoint.release)
                 for (cluster, target_namespace, release), (_, step) in self._releases.items():
                     if (cluster, release) == (endpoint.cluster, endpoint.release):
                         yield Thing(cluster, "Release", target_namespace, release)
@@ -441,7 +441,7 @@ class Needs:
     def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[Thing]:
         """The Ingresses and Mappings with this host."""
         cluster = self._clusters.get(endpoint.cluster)
-        for kind in ("Ingress", "Mapping", "TCPMapping"):
+        for kind in SERVICE_ROUTES:
             for route in cluster.of(kind) if cluster is not None else ():
                 if endpoint.host in list_route_hosts(route, kind):
                     yield Thing(endpoint.cluster, kind, namespace(route) or "", name(route))

@@ -6,6 +6,9 @@ import re
 from functools import lru_cache
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.records.findings import Finding
+
 #: TCP has connected, so routes and closed ports are not the cause [Go: net/http]
 SLOW_HANDSHAKE = "TLS handshake timeout"
 LOCAL_ADDRESS = re.compile(r"\b127\.\d+\.\d+\.\d+:\d|\blocalhost(?::| port )\d|\[::1\]:\d", re.IGNORECASE)
@@ -41,13 +44,15 @@ class FailedLookup(NamedTuple):
     is_unanswered: bool
 
 
-def read_failed_lookup(text: str) -> FailedLookup | None:
-    """Return the lookup that has failed according to a message, or None."""
-    matches = list(_FAILED_LOOKUP.finditer(text))
+def find_failed_lookup(finding: Finding) -> FailedLookup | None:
+    """Return the query to the cluster's DNS that has failed. Nodes resolve the names of registries and volumes themselves."""
+    if finding.kind not in {"Job", "Pod"} or BY_CODE[finding.code].group in {"images", "storage"}:
+        return None
+    matches = list(_FAILED_LOOKUP.finditer(finding.cause))
     if not matches:
         return None
     host = next((match["host"] for match in matches if match["host"]), "")
-    return FailedLookup(host, _NO_NAME_SERVER.search(text) is not None)
+    return FailedLookup(host, _NO_NAME_SERVER.search(finding.cause) is not None)
 
 
 def states_protocol_error(text: str) -> bool:

@@ -170,7 +170,7 @@ def ended_badly(entry: Mapping[str, Any]) -> bool:
     return bool(ended.get("exitCode")) or (bool(ended) and waiting_state(entry).get("reason") == "CrashLoopBackOff")
 
 
-def was_killed(pod: Object) -> bool:
+def has_killed_container(pod: Object) -> bool:
     """Whether the last run of one of a pod's containers has ended with SIGKILL."""
     return any(_find_last_end(entry).get("exitCode") == _KILLED for _, entry in containers(pod))
 

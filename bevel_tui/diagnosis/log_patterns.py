@@ -282,10 +282,8 @@ def _log_finding(
     evidence: tuple[str, ...] = (line,)
     if rejection := find_rejection(snapshot, pod, log_pattern):
         details = f" The log of {rejection.pod_name} gives the reason: {quote(rejection.reason)}"
-        remedy, evidence = (
-            rejection.remedy or f"{NO_REMEDY} Check the other entries in the log of {rejection.pod_name}.",
-            (line, rejection.line),
-        )
+        remedy = rejection.remedy or f"{NO_REMEDY} Check the other entries in the log of {rejection.pod_name}."
+        evidence = (line, rejection.line)
     described = groups.get("file") or target
     return make_finding(
         log_pattern.code, snapshot, "Pod", pod, f"Container {container}: {log_pattern.cause}" + (f" ({described})." if described else ".") + details,

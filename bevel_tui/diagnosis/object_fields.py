@@ -168,6 +168,12 @@ def has_ready_containers(pod: Object) -> bool:
     return all(entry.get("ready") for _, entry in containers(pod))
 
 
+def has_balancer_address(service: Object) -> bool:
+    """Whether a Service has a load balancer with an address."""
+    is_balancer = (service.get("spec") or {}).get("type") == "LoadBalancer"
+    return is_balancer and bool((status(service).get("loadBalancer") or {}).get("ingress"))
+
+
 def is_name_server(deployment: Object) -> bool:
     """Whether a Deployment runs the cluster's DNS."""
     return namespace(deployment) == "kube-system" and labels(deployment).get("k8s-app") == "kube-dns"

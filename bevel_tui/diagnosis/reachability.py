@@ -92,6 +92,8 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
         code = _finding_code(result)
         if code is not None and result.cluster not in waiting:
             things.setdefault((code, result.cluster, *_subject_of_check(snapshot, result, code)), []).append(result)
+    failing_clusters = {cluster for _, cluster, *_ in things}
+    blocked_hosts = {cluster: _report_blocked_hosts(snapshot, cluster) for cluster in failing_clusters}
     for (code, cluster, kind, object_namespace, name), results in things.items():
         first = results[0]
         names = tuple(dict.fromkeys(result.target for result in results))
@@ -114,7 +116,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
             evidence=(*first.evidence, *more, *last_lines), severity=_severity_of_checks(results),
             blames=_blamed_objects(kind, object_namespace, name),
         )  # fmt: skip
-        policies = list(_report_blocking_policies(snapshot, finding))
+        policies = list(_report_blocking_policies(snapshot, finding, blocked_hosts[cluster]))
         policy_keys = (f"NetworkPolicy/{policy.namespace}/{policy.name}" for policy in policies)
         yield from policies
         yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys)})
@@ -156,8 +158,7 @@ def _list_node_services(
         return
     for network in snapshot.networks:
         for endpoint in network.endpoints:
-            service_name, _, place = endpoint.service.partition(":")[0].partition(".")
-            service = cluster.find("Service", place, service_name)
+            service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name)
             if service is not None and (endpoint.cluster, endpoint.release) == (cluster_name, release):
                 yield cluster, service
 
@@ -171,34 +172,34 @@ def _list_node_logs(snapshot: Snapshot, cluster_name: str, release: str) -> Iter
                 yield cluster.logs.get(f"{place}/{pod['metadata']['name']}/{container}", ())
 
 
-def _report_blocking_policies(snapshot: Snapshot, failure: Finding) -> Iterator[Finding]:
+def _report_blocking_policies(
+    snapshot: Snapshot, failure: Finding, policies_by_host: dict[str, Finding]
+) -> Iterator[Finding]:
     """Report the policies that explain a failed check of a ledger node or host. Without such a failure they may be harmless,
     because not all network plugins enforce them."""
     if failure.code == "LEDGER-PEERS":
         for cluster, service in _list_node_services(snapshot, failure.cluster, failure.name):
             if finding := report_closed_peer_port(cluster, service):
                 yield finding
-    elif may_be_lost_behind_gateway(failure):
-        policies_by_host = _report_blocked_hosts(snapshot, failure.cluster)
-        failed_checks = (result for result in snapshot.checks if result.status == "failed")
-        failed_hosts = {host_of(result.target)[0] for result in failed_checks}
-        # if one of the blocked hosts answers, the policies are not enforced
-        if failure.name in policies_by_host and failed_hosts >= policies_by_host.keys():
-            yield policies_by_host[failure.name]
+    elif may_be_lost_behind_gateway(failure) and failure.name in policies_by_host:
+        yield policies_by_host[failure.name]
 
 
 def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Finding]:
-    """The policies that keep a cluster's gateway from the components, by their hosts."""
+    """The policies that keep a cluster's gateway from the components, by their hosts. Empty if one of these hosts answers,
+    because the network plugin does not enforce the policies then."""
+    cluster = snapshot.cluster(cluster_name)
+    if cluster is None:
+        return {}
     policies_by_host: dict[str, Finding] = {}
     for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
-        cluster = snapshot.cluster(cluster_name)
-        if cluster is None or endpoint.cluster != cluster_name or not endpoint.gateway:
+        if endpoint.cluster != cluster_name or not endpoint.gateway:
             continue
-        service_name, _, place = endpoint.service.partition(":")[0].partition(".")
-        service = cluster.find("Service", place, service_name) or {}
+        service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name) or {}
         if finding := report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service):
             policies_by_host[endpoint.host] = finding
-    return policies_by_host
+    failed_hosts = {host_of(result.target)[0] for result in snapshot.checks if result.status == "failed"}
+    return policies_by_host if failed_hosts >= policies_by_host.keys() else {}
 
 
 def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
@@ -237,10 +238,9 @@ def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] |
                 or port not in {None, endpoint.port}
             ):
                 continue
-            service_namespace = endpoint.service.partition(":")[0].partition(".")[2]
             for release in cluster.releases if cluster is not None else ():
                 if (release.namespace, release.name, release.status) == (
-                    service_namespace,
+                    endpoint.service_namespace,
                     endpoint.release,
                     "deployed",
                 ):
@@ -347,7 +347,7 @@ def _pod_of(network: NetworkFacts | None, node: LedgerFigures) -> str | None:
     """The command that shows the configuration of a node."""
     for endpoint in network.endpoints if network is not None else ():
         if (endpoint.cluster, endpoint.release) == (node.cluster, node.node):
-            return kubectl(endpoint.service.partition(":")[0].partition(".")[2], "get configmaps -o yaml")
+            return kubectl(endpoint.service_namespace, "get configmaps -o yaml")
     return None
 
 

@@ -100,9 +100,10 @@ def is_passing(snapshot: Snapshot, finding: Finding) -> bool:
         ):
             return True
         for endpoint in (e for network in snapshot.networks for e in network.endpoints) if kind == "Host" else ():
-            service, _, space = endpoint.service.partition(":")[0].partition(".")
             is_blamed_host = endpoint.host == blamed_name and endpoint.cluster in clusters
-            if is_blamed_host and is_rolling_out(clusters[endpoint.cluster], space, service):
+            if is_blamed_host and is_rolling_out(
+                clusters[endpoint.cluster], endpoint.service_namespace, endpoint.service_name
+            ):
                 return True
     return False
 

@@ -17,12 +17,12 @@ from bevel_tui.diagnosis.catalogue import BY_CODE, cause_layer
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.dependencies import Needs, Thing, parse_key
+from bevel_tui.diagnosis.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.general_remedies import is_unexplained
 from bevel_tui.diagnosis.log_lines import split_count
 from bevel_tui.diagnosis.manual_changes import CODES
 from bevel_tui.diagnosis.rules import is_possible_cause
-from bevel_tui.diagnosis.waiting_objects import find_failed_lookup
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 

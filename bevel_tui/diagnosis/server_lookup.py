@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from bevel_tui.diagnosis.connection_remedies import NO_HOST, find_service
-from bevel_tui.diagnosis.dependencies import backend_services, list_route_hosts
+from bevel_tui.diagnosis.dependencies import SERVICE_ROUTES, backend_services, list_route_hosts
 from bevel_tui.diagnosis.general_remedies import is_unexplained
 from bevel_tui.diagnosis.log_lines import is_complaint, without_usage
 from bevel_tui.diagnosis.object_fields import (
@@ -67,7 +67,7 @@ def _list_routed_services(snapshot: ClusterSnapshot, hosts: Iterable[str]) -> li
     """The Services to which the cluster's gateway forwards these hosts."""
     if "services by host" not in snapshot.memo:
         index: dict[str, list[Object]] = {}
-        for kind in ("Ingress", "Mapping", "TCPMapping"):
+        for kind in SERVICE_ROUTES:
             for route in snapshot.of(kind):
                 services = [snapshot.find("Service", *key.split("/", 1)) for key in backend_services(route, kind)]
                 for host in list_route_hosts(route, kind):

@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.object_fields import (
     condition,
     events_about,
     find_selected,
+    has_balancer_address,
     labels,
     last_seen,
     match_labels,
@@ -29,7 +30,6 @@ from bevel_tui.diagnosis.object_fields import (
     status,
 )
 from bevel_tui.diagnosis.rollouts import is_rolling_out
-from bevel_tui.diagnosis.waiting_objects import has_balancer_address
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Object, Snapshot

@@ -43,8 +43,7 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
             namespaces.setdefault(finding.cluster, set()).add(finding.namespace)
         for endpoint in endpoints:
             if finding.cluster == endpoint.cluster and finding.name in {endpoint.host, endpoint.release}:
-                service_namespace = endpoint.service.partition(":")[0].partition(".")[2]
-                namespaces.setdefault(endpoint.cluster, set()).add(service_namespace)
+                namespaces.setdefault(endpoint.cluster, set()).add(endpoint.service_namespace)
         for thing, pod in _find_suspect_pods(snapshot, needs, finding):
             pods.setdefault(thing.cluster, {})[thing] = pod
     for finding in find_lagging_nodes(snapshot):

@@ -15,14 +15,14 @@ from bevel_tui.diagnosis.awaited_controllers import (
     describe_workload,
     has_stopped_serving,
 )
-from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.check_outcomes import is_unreached_address, is_unreached_backend
-from bevel_tui.diagnosis.failed_connections import FailedLookup, read_failed_lookup
+from bevel_tui.diagnosis.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
     age,
     condition,
     events_about,
     find_selected,
+    has_balancer_address,
     has_ended,
     has_ready_condition,
     match_labels,
@@ -194,12 +194,6 @@ def _find_waits_behind(snapshot: ClusterSnapshot, findings: tuple[Finding, ...])
             yield from (Wait(_finding_key(domain), "records") for domain in domains)
 
 
-def find_failed_lookup(finding: Finding) -> FailedLookup | None:
-    """Return the query to the cluster's DNS that has failed. Nodes resolve the names of registries and volumes themselves."""
-    is_in_container = finding.kind in {"Job", "Pod"} and BY_CODE[finding.code].group not in {"images", "storage"}
-    return read_failed_lookup(finding.cause) if is_in_container else None
-
-
 def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
     """Yield the pods that wait for the Secret of one of cert-manager's Certificates, and these Certificates if they are signed.
 
@@ -222,12 +216,6 @@ def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Se
             yield Wait(_finding_key(finding), "issuer", subject=name(certificate))
             if (namespace(certificate), ("Certificate", name(certificate))) in signed:
                 yield Wait(_key("Certificate", certificate), "issuer", subject=_STORING_ERROR)
-
-
-def has_balancer_address(service: Object) -> bool:
-    """Whether a Service has a load balancer with an address."""
-    is_balancer = (service.get("spec") or {}).get("type") == "LoadBalancer"
-    return is_balancer and bool((status(service).get("loadBalancer") or {}).get("ingress"))
 
 
 def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:

@@ -217,6 +217,16 @@ class PlannedEndpoint:
     service: str
     gateway: str = ""
 
+    @property
+    def service_name(self) -> str:
+        """The name in `service`."""
+        return self.service.partition(":")[0].partition(".")[0]
+
+    @property
+    def service_namespace(self) -> str:
+        """The namespace in `service`."""
+        return self.service.partition(":")[0].partition(".")[2]
+
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)

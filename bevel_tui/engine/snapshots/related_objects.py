@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 from bevel_tui.diagnosis.circumstances import NODE_MEMORY
-from bevel_tui.diagnosis.failing_containers import was_killed
+from bevel_tui.diagnosis.failing_containers import has_killed_container
 from bevel_tui.diagnosis.flux import (
     KUSTOMIZE_API,
     find_target_namespace,
@@ -133,7 +133,7 @@ async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings
     """Keep the events about nodes with a problem, and those about the memory of nodes on which a container was killed."""
     failing_nodes = {finding.name for finding in findings if finding.kind == "Node"}
     pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
-    killing_nodes = {pod["spec"].get("nodeName") for pod in pods if pod is not None and was_killed(pod)}
+    killing_nodes = {pod["spec"].get("nodeName") for pod in pods if pod is not None and has_killed_container(pod)}
     for event in await _list_cluster_events(reader, "Node") if failing_nodes or killing_nodes else ():
         node_name = event["involvedObject"].get("name")
         if node_name in failing_nodes or (node_name in killing_nodes and event.get("reason") in NODE_MEMORY):
