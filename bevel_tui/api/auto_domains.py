@@ -1,4 +1,4 @@
-"""Host names that contain the addresses of gateways (`clusters[].domain: auto`)."""
+"""What a deployment has decided: host names with the addresses of gateways (`clusters[].domain: auto`), and defaults."""
 
 from __future__ import annotations
 
@@ -16,3 +16,10 @@ async def decided_network(network: Network, kubeconfig: str | None = None) -> Ne
     from bevel_tui.deploy.read_auto_domains import read_decided_network
 
     return await read_decided_network(network, kubeconfig)
+
+
+async def resolve_running(network: Network, kubeconfig: str | None = None) -> Network:
+    """The Network with the `defaults` and the version that it runs with, if its preset omits them. The clusters are only read."""
+    from bevel_tui.deploy.read_auto_domains import read_running_defaults
+
+    return await read_running_defaults(network, kubeconfig)

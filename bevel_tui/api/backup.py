@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
+from bevel_tui.api.auto_domains import resolve_running
+
 if TYPE_CHECKING:
     from bevel_tui.backup.encrypted_backup_file import Backup
     from bevel_tui.network.model import Network
@@ -29,6 +31,7 @@ async def take_backup(
     """
     from bevel_tui.backup.select_objects import back_up_organizations
 
+    network = await resolve_running(network, kubeconfig)
     return await back_up_organizations(network, kubeconfig, vault, on_failure)
 
 
@@ -102,6 +105,7 @@ async def save_network_volumes(
     """
     from bevel_tui.backup.save_volumes import save
 
+    network = await resolve_running(network, kubeconfig)
     return await save(
         network,
         backups,

@@ -6,6 +6,8 @@ from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
+from bevel_tui.api.auto_domains import resolve_running
+
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -21,6 +23,7 @@ async def follow_ledger(
     """
     from bevel_tui.ledger.read_ledger import follow_ledger as follow
 
+    network = await resolve_running(network, kubeconfig)
     async with aclosing(follow(network, query, kubeconfig, pods=pods)) as entries:
         async for entry in entries:
             yield entry
@@ -35,4 +38,5 @@ async def open_ledger_entry(
     """
     from bevel_tui.ledger.read_ledger import open_entry
 
+    network = await resolve_running(network, kubeconfig)
     return await open_entry(network, name, channel, kubeconfig)

@@ -6,6 +6,8 @@ from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
+from bevel_tui.api.auto_domains import resolve_running
+
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
@@ -22,6 +24,7 @@ async def due_renewals(
     from bevel_tui.renewal.due_certificates import RenewalScope
     from bevel_tui.renewal.renew import find_due_renewals
 
+    network = await resolve_running(network, kubeconfig)
     try:
         return await find_due_renewals(network, RenewalScope(within, authorities), kubeconfig)
     except ApiError as error:
@@ -47,6 +50,7 @@ async def renew(
     from bevel_tui.renewal.due_certificates import RenewalScope
     from bevel_tui.renewal.renew import renew as run
 
+    network = await resolve_running(network, kubeconfig)
     try:
         async with aclosing(run(network, RenewalScope(within, authorities), kubeconfig, cancel)) as renewals:
             async for renewal in renewals:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bevel_tui.backup.encrypted_backup_file import Backup
-from bevel_tui.network.history import of_data, resolve_exposure
+from bevel_tui.network.history import of_data, resolve_network
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import platform
@@ -52,7 +52,7 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
         for obj in backup.objects
     }
     missing: dict[ObjectRef, None] = {}
-    for produced in produced_objects(plan_steps(_resolve_exposure(network, backup), backup.organization)):
+    for produced in produced_objects(plan_steps(_resolve_as_recorded(network, backup), backup.organization)):
         ref = produced.ref
         if network.vault is not None and ref.kind == "Secret":
             continue
@@ -63,12 +63,12 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
     return tuple(missing)
 
 
-def _resolve_exposure(network: Network, backup: Backup) -> Network:
-    """The network with the exposure that the backup has recorded, because an open organization has no passwords to save."""
+def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
+    """The network with the defaults and exposure that the backup has recorded, because an open organization has no passwords to save."""
     for obj in backup.objects:
         if obj["kind"] == "ConfigMap" and get_name(obj) == founding_name(backup.network):
             with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):
-                return resolve_exposure(network, of_data(obj.get("data") or {}))
+                return resolve_network(network, of_data(obj.get("data") or {}))
     return network
 
 

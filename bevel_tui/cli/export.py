@@ -69,7 +69,7 @@ def export(
     gateway_charts: str | None, repository: str | None, branch: str, secret_store: str | None,
 ) -> int:  # fmt: skip
     """`bevel-tui export`. Raises BevelError."""
-    network = options.load_network(preset, own, decide=False)
+    network = _keep_versions(options.load_network(preset, own, decide=False), form)
     if form == ALERT_RULES:
         if output is None:
             raise click.UsageError("--to is missing: specify a folder.")
@@ -90,6 +90,20 @@ def export(
         network, output, form, force=force, charts=charts, gateway_charts=gateway_charts, repository=repository,
         branch=branch, store=secret_store,
     )  # fmt: skip
+
+
+def _keep_versions(network: Network, form: str) -> Network:
+    """Resolve a preset without `defaults` as a running network, because the files may replace those of an earlier export."""
+    from bevel_tui.network.defaults import assume_running
+    from bevel_tui.records.network import BEVEL_DEFAULTS, CURRENT_DEFAULTS
+
+    if network.defaults is None and form not in (ALERT_RULES, "network-yaml"):
+        click.echo(
+            f"note: the export keeps the versions, pods and volumes of {BEVEL_DEFAULTS}, because the network may be running. "
+            f"For a new network, add `defaults: {CURRENT_DEFAULTS}` to the preset.",
+            err=True,
+        )
+    return assume_running(network)
 
 
 def _require_domains(network: Network) -> None:

@@ -20,6 +20,8 @@ CHART = "bevel-tui.dev/chart"
 TAKEN_OVER = "bevel-tui.dev/taken-over"
 #: on a release record: its organization is closed to strangers
 CLOSED = "bevel-tui.dev/closed"
+#: on the Helm record of a release that was planned with the current defaults; the value is their year
+DEFAULTS = "bevel-tui.dev/defaults"
 #: annotation on a CustomResourceDefinition that is being deleted: time of the last change that triggers the API server
 REMINDED = "bevel-tui.dev/reminded"
 #: annotation on what a restore has created: time of the backup (RFC 3339). Records without it are newer

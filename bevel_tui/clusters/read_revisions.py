@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import CHART, CLOSED, DIGEST, NETWORK, TAKEN_OVER
+from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, TAKEN_OVER
 from bevel_tui.clusters.release_revision import Record
 
 _RELEASE_PREFIX = "sh.helm.release.v1."
@@ -28,6 +28,7 @@ async def release_records(client: Cluster, namespace: str) -> dict[str, tuple[Re
                 modified=float(stamp) if stamp and stamp.isdigit() else None,
                 taken_over=TAKEN_OVER in labels,
                 is_closed=CLOSED in labels,
+                has_current_defaults=DEFAULTS in labels,
                 has_chart_label=CHART in labels,
             )
         )

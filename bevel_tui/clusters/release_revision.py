@@ -20,4 +20,6 @@ class Record:
     modified: float | None = None
     taken_over: bool = False
     is_closed: bool = False
+    #: it was planned with `defaults: 2026`
+    has_current_defaults: bool = False
     has_chart_label: bool = False

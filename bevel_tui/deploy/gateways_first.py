@@ -23,7 +23,7 @@ from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import DONE, Result, Task, skip_for
 from bevel_tui.kube.client import ApiError
-from bevel_tui.network.save import dump
+from bevel_tui.network.save import dump_record
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import AddressStep, Step
@@ -133,7 +133,9 @@ async def _record_network(run: Run, access: Access) -> None:
     name = run.plan.network_name
     try:
         if await inventory.read(access.client, name) is None:
-            record = inventory.document(name, dump(run.network), run.plan.id, access.name, owed=inventory.TRANSACTION)
+            record = inventory.document(
+                name, dump_record(run.network), run.plan.id, access.name, owed=inventory.TRANSACTION
+            )
             await inventory.write(access.client, record)
     except ApiError as error:
         raise cluster_error(access.client, error) from None

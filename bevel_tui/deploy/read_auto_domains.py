@@ -1,4 +1,4 @@
-"""The host names of a network whose domains contain the addresses of its gateways, for commands that do not deploy."""
+"""What a deployment has decided (host names with the addresses of gateways, and defaults), for commands that do not deploy."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.entry_points import run_of
 from bevel_tui.kube.client import ApiError
+from bevel_tui.network.defaults import is_resolved, resolve_defaults
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
@@ -39,7 +40,22 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
 
 
 async def _replace_example_domains(network: Network, kubeconfig: str | None) -> Network:
-    """Return the Network with the names of the first inventory that arrives, so that a lost cluster delays no command."""
+    applied = await _read_first_inventory(network, kubeconfig)
+    return network if applied is None else use_recorded_domains(network, (applied,))
+
+
+async def read_running_defaults(network: Network, kubeconfig: str | None = None) -> Network:
+    """Return the Network with what its preset omits as it was deployed, for pods that commands add to its namespaces.
+
+    Without an inventory, the network counts as new.
+    """
+    if is_resolved(network):
+        return network
+    return resolve_defaults(network, await _read_first_inventory(network, kubeconfig))
+
+
+async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
+    """Return the Network of the first inventory that arrives, so that a lost cluster delays no command."""
     used = {organization.cluster for organization in network.organizations if organization.managed}
     readings = [
         asyncio.create_task(_read_inventory(network.name, cluster.context, cluster.kubeconfig or kubeconfig))
@@ -49,14 +65,14 @@ async def _replace_example_domains(network: Network, kubeconfig: str | None) -> 
     try:
         for reading in asyncio.as_completed(readings, timeout=_PATIENCE):
             if (applied := await reading) is not None:
-                return use_recorded_domains(network, (applied,))
+                return applied
     except TimeoutError:
         pass  # the command reports the clusters that do not respond
     finally:
         for task in readings:
             task.cancel()
         await asyncio.gather(*readings, return_exceptions=True)
-    return network
+    return None
 
 
 async def _read_inventory(network: str, context: str, kubeconfig: str | None) -> Network | None:

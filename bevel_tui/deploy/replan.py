@@ -20,6 +20,7 @@ from bevel_tui.deploy.losses import loss_refusals, lost_organization_keys
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.records.destructive_change import GENESIS
@@ -40,11 +41,17 @@ async def make_final_plan(run: Run) -> None:
         refuse_forgotten_clusters(run.network, run.options.forget_clusters)
     await read_stored(run)
     former_state = await recorded_state.recall_past(run.network, run.clusters, run.history.config_maps)
+    stated_network = run.network
+    run.network = recorded_state.resolve_recorded(stated_network, former_state, run.history.config_maps)
+    if former_state is None and run.network != resolve_defaults(stated_network):
+        run.adopt(run.planner(run.network, None))
     await decide_auto_domains.use_decided_domains(run, former_state)
     if run.command == "check":
         decide_auto_domains.require_domains(run.network, run.plan)
     run.shared = await find_other_networks(run.plan.network_name, run.clusters, run.planner)
     if former_state is None and (unrecorded := await lost_organization_keys.find_unrecorded(run)):
+        unresolved = stated_network.model_copy(update={"clusters": run.network.clusters})
+        run.network = await recorded_state.presume_defaults(unresolved, run.clusters)
         former_state = replace(Past.of(run.network, run.shared.taken()), created=unrecorded)
         former_state = await recorded_state.presume_exposure(former_state, run.clusters)
     if run.options.close and former_state is None:
@@ -92,6 +99,7 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     begins_new_ledger = any(consequence.kind == "found" for consequence in history.consequences)
 
     if begins_new_ledger and GENESIS in allowed:
+        run.network = resolve_defaults(run.network, founding=run.network)
         history.new_state = Past.of(run.network, run.shared.taken())
     else:
         next_state = former_state.after(run.network, run.shared.taken())

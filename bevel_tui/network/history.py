@@ -11,6 +11,7 @@ from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common import permanent_facts
 from bevel_tui.platforms.common.naming import PortMap
@@ -29,10 +30,12 @@ class Past(permanent_facts.Past):
     @classmethod
     def of(cls, network: Network, taken: TakenPorts | None = None) -> Past:
         """The past of a new network. `taken` as in `grown_ports`."""
+        network = resolve_defaults(network)
         return cls(network, network).after(network, taken)
 
     def after(self, network: Network, taken: TakenPorts | None = None) -> Past:
         """The past after a deployment of `network`. `taken` as in `grown_ports`."""
+        network = resolve_defaults(network, self.applied, self.founding)
         history = platform(network.platform.type).history()
         return Past(
             network,
@@ -69,6 +72,13 @@ class Past(permanent_facts.Past):
             if name in names and organization.state == "new":
                 joined[name] = organization.model_copy(update={"exposure": exposure})
         return replace(self, joined=joined)
+
+
+def resolve_network(network: Network, past: Past | None) -> Network:
+    """The network as the planners need it: with the defaults and the exposure that follow from its past, if it has one."""
+    if past is None:
+        return resolve_defaults(network)
+    return resolve_exposure(resolve_defaults(network, past.applied, past.founding), past)
 
 
 def resolve_exposure(network: Network, past: Past) -> Network:
@@ -128,7 +138,7 @@ _EMPTY = {"channels.json": "{}", "consenters.json": "{}", "updates.json": "[]", 
 def to_data(past: Past) -> dict[str, str]:
     """A past as data of a ConfigMap, without `applied`. It contains no secrets, because a Network has only
     references."""
-    from bevel_tui.network.save import dump
+    from bevel_tui.network.save import dump_record
 
     organizations = {
         name: organization.model_dump(mode="json", by_alias=True, exclude_defaults=True)
@@ -137,7 +147,7 @@ def to_data(past: Past) -> dict[str, str]:
     history = platform(past.founding.platform.type).history()
     ports = {"/".join(node): port for node, port in sorted(past.ports.items())}
     return {
-        "founding.yaml": dump(past.founding),
+        "founding.yaml": dump_record(past.founding),
         "organizations.json": _to_json(organizations),
         "ports.json": _to_json(ports),
         **({} if past.created is None else {CREATED_KEY: _to_json(sorted(past.created))}),
@@ -159,7 +169,7 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
     organizations = json.loads(data.get("organizations.json") or "{}")
     history = platform(founding.platform.type).history()
     return Past(
-        applied or founding,
+        resolve_defaults(applied or founding, founding, founding),
         founding,
         {name: Organization.model_validate(organization) for name, organization in organizations.items()},
         ports,

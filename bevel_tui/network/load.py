@@ -14,6 +14,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from bevel_tui.network import rules, shipped, validation_messages
+from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.records import spelling_suggestions, text_files
@@ -68,12 +69,15 @@ def parse(text: str, *, source: str = "preset") -> Network:
 
 
 def parse_stored(text: str, *, source: str) -> Network:
-    """Parse a preset that an earlier version accepted and stored. Rules that came later do not refuse it."""
+    """Parse a preset that an earlier version accepted and stored. Rules that came later do not refuse it.
+
+    The result is resolved (`network.defaults`).
+    """
     tree = _parse_yaml(text, source)
     network, problems = _validate_tree(tree)
     if network is None:
         raise _invalid_preset_error(printable(source, 200), tree, [p for p in problems if p.severity == "error"])
-    return network
+    return assume_running(network)
 
 
 def parse_document(text: str, *, source: str = "preset", domains: Iterable[str] = ()) -> Document:

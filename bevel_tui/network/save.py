@@ -12,7 +12,10 @@ from typing import Any
 import yaml
 
 from bevel_tui.network import schema
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.network import BEVEL_DEFAULTS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.strict_yaml_parser import read, scalar
 
@@ -43,6 +46,10 @@ _Dumper.add_representer(str, _represent_text)
 def dump(network: Network, *, schema: str | None = None) -> str:
     """The text of a preset. `schema` is the path or URL of an existing schema for the first line, which editors read."""
     tree = network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+    if network.defaults != BEVEL_DEFAULTS:
+        # a new network would get other values for these if they were omitted
+        stated = network.platform.model_fields_set & platform(network.platform.type).new_settings(network).keys()
+        tree["platform"] |= network.platform.model_dump(mode="json", by_alias=True, include=stated)
     body = yaml.dump(
         {name: tree[name] for name in _list_fields(network) if name in tree},
         Dumper=_Dumper,
@@ -51,6 +58,14 @@ def dump(network: Network, *, schema: str | None = None) -> str:
         width=1 << 16,
     )
     return f"{HEADER if schema is None else f'# yaml-language-server: $schema={schema}'}\n{body}"
+
+
+def dump_record(network: Network) -> str:
+    """The text of a deployed network, for `load.parse_stored`. Earlier versions can read it if they could deploy it."""
+    resolved = resolve_defaults(network)
+    if resolved.has_current_defaults:
+        return dump(resolved)
+    return dump(resolved).replace(f"\ndefaults: {BEVEL_DEFAULTS}\n", "\n", 1)
 
 
 def _list_fields(network: Network) -> list[str]:

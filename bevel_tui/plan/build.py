@@ -14,7 +14,7 @@ from dataclasses import replace
 from bevel_tui.gateways import external_dns
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network import rules
-from bevel_tui.network.history import Past, grown_ports, resolve_exposure
+from bevel_tui.network.history import Past, grown_ports, resolve_exposure, resolve_network
 from bevel_tui.network.model import Network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
@@ -58,8 +58,8 @@ def build(network: Network, past: Past | None = None) -> Plan:
     `past` is the recorded state of a network that is already running. Raises BevelError(PRESET_INVALID) with all
     problems if a rule forbids the network, and PlanError for a bug in bevel-tui.
     """
+    network = resolve_network(network, past)
     if past is not None:
-        network = resolve_exposure(network, past)
         past = replace(
             past, applied=resolve_exposure(past.applied, past), founding=resolve_exposure(past.founding, past)
         )
@@ -82,7 +82,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
     declared = order_lanes(declared)
     declared = add_waits(declared, record.find_early_rule)
     declared += plan_checks(network, declared, by_cluster)
-    declared = assign_operators(network, mark_closed_releases(network, declared))
+    declared = assign_operators(network, mark_release_forms(network, declared))
     gateway_facts = module.about(network)
     return Plan(
         network_name=network.name,
@@ -114,7 +114,7 @@ def refuse_new_network(network: Network) -> None:
 
     Raises BevelError(PRESET_INVALID).
     """
-    errors = [problem for problem in rules.problems(network) if problem.severity == "error"]
+    errors = [problem for problem in rules.problems(resolve_network(network, None)) if problem.severity == "error"]
     if errors:
         raise _refusal(network, errors)
 
@@ -141,11 +141,13 @@ def mark_founding_genesis(network: Network, steps: Iterable[Step]) -> list[Step]
     return [replace(step, once=True) if isinstance(step, ReleaseStep) and step.id in names else step for step in steps]
 
 
-def mark_closed_releases(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Mark the releases of closed organizations, so that Helm's records tell it if those of the network are lost."""
+def mark_release_forms(network: Network, steps: Iterable[Step]) -> list[Step]:
+    """Mark the releases with their exposure and defaults, so that Helm's records tell it if those of the network are lost."""
     closed = {organization.name for organization in network.organizations if organization.is_closed}
     return [
-        replace(step, is_closed=True) if isinstance(step, ReleaseStep) and step.organization in closed else step
+        replace(step, is_closed=step.organization in closed, has_current_defaults=network.has_current_defaults)
+        if isinstance(step, ReleaseStep) and step.organization
+        else step
         for step in steps
     ]
 

@@ -10,9 +10,9 @@ document, which include these fields; code of platforms needs only the types in 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Annotated, Any, Literal, TypeVar
+from typing import Annotated, Any, Final, Literal, Self, TypeVar
 
-from pydantic import ConfigDict, Field, SerializerFunctionWrapHandler, model_serializer, model_validator
+from pydantic import ConfigDict, Field, PrivateAttr, SerializerFunctionWrapHandler, model_serializer, model_validator
 
 from bevel_tui.records import address_names
 from bevel_tui.records.exposure import Exposure
@@ -20,6 +20,11 @@ from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, Secret
 from bevel_tui.records.monitoring import Monitoring
 
 GatewayName = Literal["haproxy", "ambassador", "istio", "none"]
+
+#: values of `Network.defaults`: the pods and volumes of Bevel v1.3.0, and those that bevel-tui gives a new network
+BEVEL_DEFAULTS: Final = 2024
+CURRENT_DEFAULTS: Final = 2026
+Defaults = Literal[2024, 2026]
 
 _Roles = TypeVar("_Roles", bound=Model)
 
@@ -362,6 +367,11 @@ class Network(Model):
     name: Annotated[str, Field(pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$", max_length=40)] = Field(
         description="Name of the network. It is used in the labels of Kubernetes objects."
     )
+    defaults: Defaults | None = Field(
+        None,
+        description="`2026`: maintained versions, hardened pods and volumes for production. `2024`: the versions, pods and "
+        "volumes of Bevel's charts. Default: a new network gets `2026`, a running one keeps what it has, and `export` uses `2024`.",
+    )
     platform: PlatformSettings = Field(description="The ledger platform (`type`) and its settings.")
     gateway: Gateway = Field(description="The gateway in each cluster. It receives all external connections.")
     clusters: Annotated[tuple[Cluster, ...], Field(min_length=1, max_length=50)] = Field(
@@ -389,6 +399,9 @@ class Network(Model):
 
     model_config = ConfigDict(extra="forbid", frozen=True, populate_by_name=True)
 
+    #: the `defaults` with which the ledger was founded, if they differ
+    _founding_defaults: Defaults | None = PrivateAttr(None)
+
     @model_validator(mode="before")
     @classmethod
     def _replace_auto(cls, data: Any) -> Any:
@@ -405,6 +418,22 @@ class Network(Model):
             for number, cluster in enumerate(data["clusters"], start=1)
         )
         return {**data, "clusters": clusters}
+
+    @property
+    def has_current_defaults(self) -> bool:
+        """Whether it gets hardened pods and maintained images. `plan.build` sets `defaults` if the preset omits it."""
+        return self.defaults == CURRENT_DEFAULTS
+
+    @property
+    def founded_with_current_defaults(self) -> bool:
+        """Like `has_current_defaults`, for what cannot change in a running network, such as the class of a claim."""
+        return (self._founding_defaults or self.defaults) == CURRENT_DEFAULTS
+
+    def founded_with(self, defaults: Defaults) -> Self:
+        """A copy whose ledger was founded with these defaults."""
+        network = self.model_copy()
+        network._founding_defaults = None if defaults == self.defaults else defaults
+        return network
 
     def cluster(self, name: str) -> Cluster:
         """The cluster of that name. Raises KeyError."""

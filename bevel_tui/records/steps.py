@@ -359,6 +359,8 @@ class ReleaseStep(Step):
     decided: tuple[str, ...] | None = None
     #: its organization is closed to strangers (`Organization.is_closed`)
     is_closed: bool = False
+    #: `Network.has_current_defaults`
+    has_current_defaults: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.network.history import Past, of_data
+from bevel_tui.network.history import Past, of_data, resolve_network
 from bevel_tui.network.model import Network
+from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, PlannedStep, object_key
@@ -34,7 +35,10 @@ def build_network_facts(network: Network, document: str, founding: Mapping[str, 
     domains = {cluster.name: cluster.domain for cluster in network.clusters if cluster.domain}
     organization_clusters = {org.name: org.cluster for org in network.organizations}
     try:
-        plan = build(network, read_past(network, founding))
+        past = read_past(network, founding)
+        if network.defaults is None:  # a preset, whose document others read as a record
+            document = dump(resolve_network(network, past))
+        plan = build(network, past)
     except BevelError:
         return NetworkFacts(network.name, network.platform.type, document, contexts, organization_clusters, {}, domains)
     gateways = {step.cluster: step.service for step in plan.steps if isinstance(step, AddressStep)}

@@ -23,6 +23,7 @@ from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import fingerprints, interrupted_checks, inventory, received_bundles
 from bevel_tui.clusters.state.bundle_file import bundle_error
 from bevel_tui.kube.client import ApiError
+from bevel_tui.network.defaults import assume_running, resolve_defaults
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -155,6 +156,32 @@ def _with_joined(past: Past, network: Network) -> Past:
         }
     )
     return replace(past, applied=applied)
+
+
+async def presume_defaults(network: Network, clusters: Mapping[str, Access]) -> Network:
+    """Return a running network without records, resolved with the defaults that Helm's records show. Raises BevelError."""
+    found: set[bool] = set()
+    for organization in network.organizations:
+        access = clusters.get(organization.cluster)
+        if access is None or not organization.managed:
+            continue
+        try:
+            records = await release_records(access.client, namespace_of(network, organization))
+        except ApiError as error:
+            raise cluster_error(access.client, error) from None
+        found |= {revisions[-1].has_current_defaults for revisions in records.values()}
+    return resolve_defaults(network) if True in found else assume_running(network)
+
+
+def resolve_recorded(network: Network, past: Past | None, stored: Mapping[str, StoredHistory]) -> Network:
+    """Return the network with the defaults of its past, or of a first deployment that did not reach the genesis.
+
+    Raises BevelError for an unreadable inventory.
+    """
+    if past is not None:
+        return resolve_defaults(network, past.applied, past.founding)
+    inventories = _select_latest((history.inventory, history.inventory_backup) for history in stored.values())
+    return resolve_defaults(network, _find_applied_network(network.name, inventories))
 
 
 async def presume_exposure(past: Past, clusters: Mapping[str, Access]) -> Past:

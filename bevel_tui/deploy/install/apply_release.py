@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters import object_values
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.labels import CHART, CLOSED, DIGEST, NETWORK, TAKEN_OVER
+from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, TAKEN_OVER
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.stop_pause_retry import GRACE
@@ -29,6 +29,7 @@ from bevel_tui.helm.driver import Operation, Outcome
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, Notice, ReleaseApplied
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.objects import get_labels, get_metadata
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -147,6 +148,8 @@ def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, diges
         labels[TAKEN_OVER] = "true"
     if step.is_closed:
         labels[CLOSED] = "true"
+    if step.has_current_defaults:
+        labels[DEFAULTS] = str(CURRENT_DEFAULTS)
     return labels
 
 

@@ -22,7 +22,7 @@ async def find_outdated_records(run: Run, ctx: RunContext) -> dict[str, list[dic
     While steps of an earlier plan are being removed, the inventory also contains the previous Network, which an
     interrupted run needs to continue the removal.
     """
-    from bevel_tui.network.save import dump
+    from bevel_tui.network.save import dump_record
 
     name, history = run.plan.network_name, run.history
     used_names = {cluster.name for cluster in run.network.clusters}
@@ -33,7 +33,7 @@ async def find_outdated_records(run: Run, ctx: RunContext) -> dict[str, list[dic
     for cluster, access in ctx.clusters.items():
         new_inventory = _make_inventory(run, cluster, ctx.checks.pending_mark)
         if ctx.schedule.removals and history.former_state is not None:
-            new_inventory["data"][recorded_state.LEAVING_KEY] = dump(history.former_state.applied)
+            new_inventory["data"][recorded_state.LEAVING_KEY] = dump_record(history.former_state.applied)
         new_records = {inventory.ref(name): new_inventory}
         if history.new_state is not None:
             new_records[recorded_state.ref(name)] = recorded_state.document(
@@ -73,9 +73,11 @@ async def refuse_changed_records(run: Run, names: Iterable[str]) -> None:
 
 
 def _make_inventory(run: Run, cluster: str, pending_mark: str | None = None) -> dict[str, Any]:
-    from bevel_tui.network.save import dump
+    from bevel_tui.network.save import dump_record
 
-    document = inventory.document(run.plan.network_name, dump(run.network), run.plan.id, cluster, owed=pending_mark)
+    document = inventory.document(
+        run.plan.network_name, dump_record(run.network), run.plan.id, cluster, owed=pending_mark
+    )
     if run.history.cluster_uids:
         document["data"][cluster_identities.KEY] = json.dumps(run.history.cluster_uids, sort_keys=True)
     return document

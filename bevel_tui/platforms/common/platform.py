@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
 from bevel_tui.records.fields import Model
-from bevel_tui.records.network import Network, PlatformSettings
+from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, PlatformSettings
 
 if TYPE_CHECKING:
     from types import ModuleType
@@ -72,6 +72,11 @@ class Platform(PlatformNaming):
     notice: str = ""
     """A fact that every plan of this platform shows as a note."""
     settings: type[PlatformSettings]
+    new_settings: Callable[[Network], Mapping[str, Any]] = lambda network: {}
+    """The values that a new network gets for settings that its preset omits, such as the current version. The keys must
+    not depend on the network. A running network keeps its values (`network.defaults`)."""
+    new_defaults: Callable[[Network], Defaults] = lambda network: CURRENT_DEFAULTS
+    """The `defaults` of a new network whose preset omits them. An old version of the ledger may need the old ones."""
     roles: type[Model]
     """The model for an organization's nodes."""
     roles_field: str

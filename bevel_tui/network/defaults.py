@@ -1,0 +1,56 @@
+"""What a preset omits: a new network gets today's best, and a running network keeps what it has.
+
+The models' own defaults never change, because stored records omit values that equal them. Instead, the planners get a
+*resolved* Network, in which `defaults` and the settings of `Platform.new_settings` are stated. Records store that form.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui.network.model import Network
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.network import BEVEL_DEFAULTS, CURRENT_DEFAULTS
+
+
+def resolve_defaults(network: Network, running: Network | None = None, founding: Network | None = None) -> Network:
+    """Return the network with what it omits: as in `running`, the resolved Network of its last deployment, or as for a new one.
+
+    `founding` is the resolved Network that created the ledger. A resolved network keeps its values.
+    """
+    if running is not None and running.platform.type != network.platform.type:
+        running = founding = None  # another ledger, which `change_rules` refuses
+    if network.defaults is not None:
+        defaults = network.defaults
+    elif running is not None:
+        defaults = running.defaults or BEVEL_DEFAULTS
+    elif any(organization.state == "existing" for organization in network.organizations):
+        defaults = BEVEL_DEFAULTS
+    else:
+        defaults = platform(network.platform.type).new_defaults(network)
+    settings: dict[str, Any] = {}
+    for name, new_value in platform(network.platform.type).new_settings(network).items():
+        if name in network.platform.model_fields_set:
+            continue
+        if running is not None:
+            settings[name] = getattr(running.platform, name)
+        else:
+            settings[name] = new_value if defaults == CURRENT_DEFAULTS else getattr(network.platform, name)
+    resolved = network.model_copy(
+        update={"defaults": defaults, "platform": network.platform.model_copy(update=settings)}
+    )
+    return resolved if founding is None else resolved.founded_with(founding.defaults or BEVEL_DEFAULTS)
+
+
+def is_resolved(network: Network) -> bool:
+    """Whether the network states everything that would otherwise depend on its past."""
+    omitted = platform(network.platform.type).new_settings(network).keys() - network.platform.model_fields_set
+    return network.defaults is not None and not omitted
+
+
+def assume_running(network: Network) -> Network:
+    """Return the network as an earlier version has deployed it, unless it states `defaults`.
+
+    This is the meaning of a record, and the safe one if nobody knows whether the network runs.
+    """
+    return resolve_defaults(network.model_copy(update={"defaults": network.defaults or BEVEL_DEFAULTS}))
