@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Callable, Collection, Iterator, Mapping, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from bevel_tui.records.steps import ObjectRef
@@ -10,6 +11,7 @@ from bevel_tui.records.steps import ObjectRef
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.adoption_records import Description, Place
     from bevel_tui.platforms.common.checks import Checks
+    from bevel_tui.platforms.common.contract_access import ContractAccess
     from bevel_tui.platforms.common.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.log_pattern import LogPattern
     from bevel_tui.platforms.common.naming import PortMap
@@ -17,6 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import Past
     from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
     from bevel_tui.records.chart_files import Tree
+    from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.destructive_change import Consequence
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
     from bevel_tui.records.network import Network, Organization
@@ -48,6 +51,7 @@ Part = Literal[
     "faults",
     "adoption",
     "ledger_reader",
+    "contracts",
 ]
 
 #: (an earlier release of a step, the condition for which a step between the two waited) -> the condition for which the step
@@ -158,6 +162,47 @@ class LedgerReader(Protocol):
         """The block with this number or hash, or the transaction with this hash or id. None if the ledger has neither.
 
         `channel` is empty if the user named none. Raises LedgerUnreadable if no node answers.
+        """
+        ...
+
+
+class Contracts(Protocol):
+    """Module `contracts`: deploys and calls the user's contracts. Every function raises BevelError."""
+
+    #: the optional fields of a request that the platform uses, of: channel, key, value, user, transient
+    OPTIONS: Collection[str]
+    #: the shell command that runs the client program in the folder that `bevel-tui connect` has written
+    RUN_CLIENT: str
+
+    def add_to_preset(self, network: Network, source: ContractSource, preset_folder: Path | None) -> Network | None:
+        """The network with this contract, or None if the platform's presets do not describe contracts.
+
+        Paths in the result are relative to `preset_folder`, and absolute without one.
+        """
+        ...
+
+    async def deploy(self, network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
+        """Deploy a contract. If the preset describes it, the network has just been deployed: only report the result."""
+        ...
+
+    async def invoke(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+        """Send a transaction and wait until it is committed. A call without a contract is a test transaction."""
+        ...
+
+    async def query(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+        """Call a function without a transaction."""
+        ...
+
+    async def list_contracts(self, network: Network, access: ContractAccess) -> Sequence[Contract]:
+        """The contracts that this operator can call. It starts no pod."""
+        ...
+
+    async def read_client_files(
+        self, network: Network, access: ContractAccess, identity: ClientIdentity | None
+    ) -> Mapping[str, str]:
+        """The files that a client program needs in addition to those of `Connection`, by path.
+
+        They contain a private key only with `identity`, in a file whose name ends with ``.key``.
         """
         ...
 

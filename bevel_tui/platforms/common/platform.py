@@ -23,6 +23,7 @@ if TYPE_CHECKING:
         ChartPatches,
         Charts,
         Connection,
+        Contracts,
         EarlyRule,
         EarlyStarts,
         History,
@@ -183,6 +184,10 @@ class Platform(PlatformNaming):
     def ledger_reader(self) -> LedgerReader | None:
         """Module `ledger_reader`, if `bevel-tui ledger` supports the platform."""
         return cast("LedgerReader | None", self._load_optional("ledger_reader"))
+
+    def contracts(self) -> Contracts | None:
+        """Module `contracts`, if `bevel-tui contract` supports the platform."""
+        return cast("Contracts | None", self._load_optional("contracts"))
 
     def certificates(self) -> Certificates | None:
         """Module `certificates`, if the platform has one."""
