@@ -1,0 +1,222 @@
+"""The settings of pods in a preset: images, sizes, labels and scheduling, for the network, a cluster or a role.
+
+All three places take the same fields, and one rule combines them: the more specific place wins. From the weakest to
+the strongest, they are the network, the cluster, the role in the network, and the role in the cluster. Maps are merged
+key by key, and all other values are replaced.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Annotated, Any, Literal
+
+from pydantic import AfterValidator, BeforeValidator, Field, model_validator
+
+from bevel_tui.records.fields import Model, Name, Text
+from bevel_tui.records.quantities import number, quantity
+
+Size = Literal["production", "small"]
+
+#: `job` is every pod that ends: hooks, Jobs, and the pods that bevel-tui starts for checks, backups and renewals
+Role = Literal[
+    "ca",
+    "orderer",
+    "peer",
+    "chaincode",
+    "console",
+    "validator",
+    "member",
+    "tessera",
+    "steward",
+    "network-service",
+    "network-map",
+    "notary",
+    "node",
+    "ipfs",
+    "gateway",
+    "external-dns",
+    "job",
+]
+
+
+def _write_number(value: object) -> object:
+    return str(value) if type(value) in (int, float) else value
+
+
+def _check_cores(text: str) -> str:
+    cores = number(text)
+    if cores is None or not 0.001 <= cores <= 1024:
+        raise ValueError("must be a number of cores, such as 2 or 500m")
+    return text
+
+
+def _check_bytes(text: str) -> str:
+    # Kubernetes accepts 512m and 512, which are half a byte and 512 bytes
+    if (number(text) or 0) < 10**6:
+        raise ValueError("must be a size with a unit, such as 512Mi or 4Gi")
+    return text
+
+
+Cores = Annotated[
+    Annotated[str, Field(max_length=20)],
+    BeforeValidator(_write_number, json_schema_input_type=str | float),
+    AfterValidator(_check_cores),
+]
+Bytes = Annotated[str, Field(max_length=20), BeforeValidator(_write_number), AfterValidator(_check_bytes)]
+
+_HOST = r"[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?(:[0-9]{1,5})?"
+_PATH = r"(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*"
+MIRROR_PATTERN = f"^{_HOST}{_PATH}$"
+IMAGE_PATTERN = rf"^[-a-zA-Z0-9._]+(:[0-9]{{1,5}})?{_PATH}(:[a-zA-Z0-9_][-a-zA-Z0-9._]*)?(@sha256:[0-9a-f]{{64}})?$"
+_WORD = r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
+KEY_PATTERN = rf"^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?{_WORD}$"
+LABEL_PATTERN = f"^({_WORD})?$"
+OBJECT_NAME_PATTERN = r"^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+
+Image = Annotated[str, Field(pattern=IMAGE_PATTERN, max_length=512)]
+Key = Annotated[str, Field(pattern=KEY_PATTERN, max_length=317)]
+ObjectName = Annotated[str, Field(pattern=OBJECT_NAME_PATTERN, max_length=253)]
+
+
+class Toleration(Model):
+    """A toleration, as in a pod spec."""
+
+    key: Text | None = Field(
+        None, description="Taint key. To tolerate all taints, omit the key and use the `Exists` operator."
+    )
+    operator: Literal["Exists", "Equal"] = Field(
+        "Equal", description="`Equal` compares the key and the value; `Exists` compares only the key."
+    )
+    value: str | None = Field(None, description="Taint value to match when the operator is `Equal`.")
+    effect: Literal["NoSchedule", "PreferNoSchedule", "NoExecute"] | None = Field(
+        None, description="Taint effect. Default: all effects."
+    )
+
+
+class Amounts(Model):
+    """CPU and memory of a container."""
+
+    cpu: Cores | None = Field(None, description="Number of cores, such as 2 or 500m.")
+    memory: Bytes | None = Field(None, description="Memory, such as 512Mi or 4Gi.")
+
+
+class Resources(Model):
+    """Requests and limits, as in a container's spec."""
+
+    requests: Amounts = Field(Amounts(), description="What the scheduler reserves for the container.")
+    limits: Amounts = Field(Amounts(), description="The most that the container can use.")
+
+    @model_validator(mode="after")
+    def _check_order(self) -> Resources:
+        for name in Amounts.model_fields:
+            request, limit = getattr(self.requests, name), getattr(self.limits, name)
+            if request and limit and quantity(request) > quantity(limit):
+                raise ValueError(f"the request for {name} ({request}) is greater than its limit ({limit})")
+        return self
+
+
+class PodSettings(Model):
+    """The fields that the network, a cluster and a role have in common."""
+
+    size: Size | None = Field(
+        None,
+        description="Default CPU, memory and volume sizes: `production`, or `small` for laptops and trials. "
+        "Default: `production` with `defaults: 2026`, otherwise the sizes of the charts.",
+    )
+    resources: Resources = Field(
+        Resources(), description="CPU and memory of each pod's main container. They replace those of `size`."
+    )
+    database_resources: Resources = Field(
+        Resources(), description="CPU and memory of a node's database: CouchDB, Tessera's MySQL or Corda's H2."
+    )
+    volume: Bytes | None = Field(
+        None,
+        description="Size of the volume with a node's ledger. A larger size expands the claims of a running network.",
+    )
+    database_volume: Bytes | None = Field(None, description="Size of the volume of a node's database.")
+    mirror: Annotated[str, Field(pattern=MIRROR_PATTERN, max_length=200)] | None = Field(
+        None,
+        description="Registry and path from which all images are pulled. The image ghcr.io/a/b:1 becomes "
+        "MIRROR/ghcr.io/a/b:1. `bevel-tui images` lists the images to copy.",
+    )
+    images: dict[Image, Image] = Field(
+        {},
+        description="Images to replace, as a map from an image to its replacement. A key without a tag matches all "
+        "tags. A replacement without a tag keeps the tag. `mirror` does not apply to replacements.",
+    )
+    pull_secret: ObjectName | None = Field(
+        None, description="Name of an existing pull secret in the pods' namespace. Default: that of `registry`."
+    )
+    labels: dict[Key, Annotated[str, Field(pattern=LABEL_PATTERN)]] = Field(
+        {}, description="Additional labels for the pods and their workloads."
+    )
+    annotations: dict[Key, str] = Field({}, description="Additional annotations for the pods.")
+    node_selector: dict[str, str] = Field({}, description="Labels that a node must have.")
+    tolerations: Annotated[tuple[Toleration, ...], Field(max_length=50)] | None = Field(
+        None, description="Taints that the pods tolerate."
+    )
+    affinity: dict[Literal["nodeAffinity", "podAffinity", "podAntiAffinity"], dict[str, Any]] = Field(
+        {}, description="Affinity, as in a pod spec."
+    )
+    priority_class: ObjectName | None = Field(None, description="Name of an existing PriorityClass.")
+
+
+class RoleSettings(PodSettings):
+    """Settings for the pods of one role."""
+
+    values: dict[str, Any] = Field(
+        {},
+        description="Values for the role's Helm chart, as the last resort. Values that bevel-tui relies on are refused.",
+    )
+
+
+class Pods(PodSettings):
+    """Settings for all pods, including hooks, gateways and the pods that bevel-tui starts itself."""
+
+    roles: dict[Role, RoleSettings] = Field({}, description="Settings for the pods of one role. They take precedence.")
+    disruption_budget: bool | None = Field(
+        None,
+        description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026` and the "
+        "size `production`.",
+    )
+    network_policy: bool | None = Field(
+        None,
+        description="Whether a NetworkPolicy limits the connections to the nodes. Default: true with `defaults: 2026`.",
+    )
+    client_namespaces: Annotated[tuple[Name, ...], Field(max_length=100)] | None = Field(
+        None,
+        description="Namespaces whose pods the NetworkPolicy admits to the nodes' endpoints. Default: none behind a "
+        "gateway, and all without one.",
+    )
+
+
+def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[str, Any]:
+    """Merge maps key by key. All other values of `stronger` replace those of `weaker`."""
+    merged = dict(weaker)
+    for key, value in stronger.items():
+        are_maps = isinstance(value, Mapping) and isinstance(merged.get(key), Mapping)
+        merged[key] = merge_trees(merged[key], value) if are_maps else value
+    return merged
+
+
+def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
+    """Merge requests and limits. An amount of `weaker` gives way if a request would exceed its limit."""
+    requests, limits = {}, {}
+    for name in Amounts.model_fields:
+        request = getattr(stronger.requests, name) or getattr(weaker.requests, name)
+        limit = getattr(stronger.limits, name) or getattr(weaker.limits, name)
+        if request and limit and quantity(request) > quantity(limit):
+            request = limit = getattr(stronger.requests, name) or limit
+        requests[name], limits[name] = request, limit
+    return Resources(requests=Amounts(**requests), limits=Amounts(**limits))
+
+
+def combine_settings(*places: PodSettings | None) -> RoleSettings:
+    """Return the settings that result from several places, the weakest first."""
+    tree: dict[str, Any] = {}
+    resources = database = Resources()
+    for place in filter(None, places):
+        tree = merge_trees(tree, place.model_dump(include=set(RoleSettings.model_fields), exclude_defaults=True))
+        resources = merge_resources(resources, place.resources)
+        database = merge_resources(database, place.database_resources)
+    return RoleSettings.model_validate({**tree, "resources": resources, "database_resources": database})
