@@ -201,6 +201,7 @@ def closing_steps(
         estimate=ADDRESS_SECONDS,
         service=service,
         ports=ports_of(endpoints),
+        address=None if cluster.existing_gateway is None else cluster.existing_gateway.address,
     )
     hosts = hosts_of(endpoints)
     if not hosts:

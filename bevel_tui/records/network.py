@@ -62,6 +62,11 @@ class ExistingGateway(Model):
 
     namespace: Name = Field(description="Namespace of the gateway's Service.")
     service: Name = Field(description="The gateway's Service. It must be of type LoadBalancer or have an external IP.")
+    address: IPv4 | DnsName | None = Field(
+        None,
+        description="Public IPv4 address or host name of the gateway. If you set it, bevel-tui does not read the Service, "
+        "so you need no permission in its namespace.",
+    )
     ingress_class: Name | None = Field(
         None, description="IngressClass of the gateway. Applies only to HAProxy. Default: `haproxy`."
     )
@@ -263,6 +268,11 @@ class Vault(Model):
     token: SecretRef = Field(description="Vault root token. Bevel's charts read it from the Secret `roottoken`.")
     secret_engine: Text = Field("secretsv2", description="Mount path of the kv-v2 engine.")
     ca: SecretRef | None = Field(None, description="CA certificate of the Vault server (PEM).")
+    auth_delegator: Literal["create", "existing"] = Field(
+        "create",
+        description="Set to `existing` if the cluster's administrator binds the ServiceAccount of each namespace to the "
+        "ClusterRole `system:auth-delegator`. You then need no permission for ClusterRoleBindings.",
+    )
     kubernetes_urls: dict[Name, str] = Field(
         {},
         description="URL that Vault uses to reach each cluster's API server. Default: the URL in the kubeconfig.",

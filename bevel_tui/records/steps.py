@@ -404,6 +404,8 @@ class AddressStep(Step):
 
     service: ObjectRef
     ports: tuple[int, ...] = ()
+    #: the address that the preset states; the Service is then not read
+    address: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
