@@ -1,4 +1,4 @@
-"""`bevel-tui connect`: writes connection material for applications. It never contains private keys."""
+"""`bevel-tui connect`: writes connection material for applications. It contains a private key only on request."""
 
 from __future__ import annotations
 
@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from bevel_tui import api
+from bevel_tui.api.contracts import find_client_command, read_client_files
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -33,12 +35,18 @@ if TYPE_CHECKING:
     is_flag=True,
     help="Do not contact the clusters. Write only addresses, without certificates or the genesis.",
 )
+@click.option(
+    "--identity",
+    metavar="ORG[/USER]",
+    help="Also write the private key of this organization or user for the client program. Only you can read its file.",
+)
 @click.option("--force", is_flag=True, help="Overwrite existing files.")
 @options.kubeconfig
 @click.pass_context
 def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
-    """Write connection files for applications: Fabric connection profiles, Ethereum addresses or the Indy genesis. The files contain
-    no private keys. If the nodes require a token, only you can read its file.
+    """Write connection files for applications: Fabric connection profiles, Ethereum addresses or the Indy genesis. For ledgers with
+    contracts, the folder also contains a client program. The files contain a private key only with --identity. Only you can read
+    files with keys or tokens.
 
     \b
     Examples:
@@ -49,9 +57,11 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
 
 def connect(
-    preset: str, *, own: tuple[str, ...], output: Path | None, offline: bool, force: bool, kubeconfig: str | None
+    preset: str, *, own: tuple[str, ...], output: Path | None, offline: bool, identity: str | None, force: bool, kubeconfig: str | None
 ) -> int:
     """`bevel-tui connect`. Raises BevelError."""
+    if identity is not None and (offline or options.chosen_format()):
+        raise click.UsageError("--identity reads a key from a cluster into a file: omit --offline, -o text and -o json.")
     network = options.load_network(preset, own, decide=not offline)
     if network.has_undecided_domains:
         raise BevelError(
@@ -63,10 +73,12 @@ def connect(
         _print_addresses(network, form)
         return int(ExitCode.OK)
     output = output or Path(f"{network.name}-connection")
-    names, missing = asyncio.run(write_files(network, output, kubeconfig, offline=offline, force=force))
+    names, missing = asyncio.run(write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force))
     for reason in missing:
         click.echo(f"left out: {reason}", err=True)
     click.echo(f"{', '.join(names)} in {output}")
+    if run_client := find_client_command(network):
+        click.echo(f"Run the client: cd {quoted(output)} && {run_client}", err=True)
     return int(ExitCode.OK)
 
 
@@ -80,16 +92,26 @@ def _print_addresses(network: Network, form: str) -> None:
 
 
 async def write_files(
-    network: Network, output: Path, kubeconfig: str | None, *, offline: bool = False, force: bool = False
+    network: Network, output: Path, kubeconfig: str | None, *, offline: bool = False, identity: str | None = None, force: bool = False
 ) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Write the connection files to a folder. Returns their names, and reasons why something is left out. Raises
     BevelError."""
     from bevel_tui.export import connection
     from bevel_tui.export import files as folder
+    from bevel_tui.records.contracts import ClientIdentity
 
     plan = api.plan(network)
     places = () if offline else connection.find_places(network, plan)
     published_texts = await api.published(network, places, kubeconfig)
     files = connection.render_files(network, plan, published_texts.texts)
+    missing = list(published_texts.missing)
+    if identity is not None:
+        organization, _, user = identity.partition("/")
+        files |= await read_client_files(network, ClientIdentity(organization, user), kubeconfig=kubeconfig)
+    elif not offline and find_client_command(network):
+        try:
+            files |= await read_client_files(network, None, kubeconfig=kubeconfig)
+        except BevelError as error:  # the addresses are useful without access to a cluster
+            missing.append(f"the list of contracts: {error.message}")
     folder.write_export(output, files, {}, force=force)
-    return tuple(sorted(files)), tuple(published_texts.missing)
+    return tuple(sorted(files)), tuple(missing)

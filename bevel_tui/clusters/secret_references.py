@@ -121,6 +121,14 @@ def find_problem(env: str | None, file: str | None) -> str | None:
     return None
 
 
+def read_secret(reference: SecretValue) -> str:
+    """Return the value of a reference that a command line names. Raises BevelError(SECRET_UNSET)."""
+    try:
+        return _look_up(reference)
+    except LookupError as error:
+        raise BevelError(Code.SECRET_UNSET, f"The {error.args[0]}.", remedy="Set the variable, or create the file.") from None
+
+
 def secret_references(step: Step) -> Iterator[SecretValue]:
     """Yield every secret reference in a step."""
     if isinstance(step, SecretStep):

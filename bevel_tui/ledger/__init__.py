@@ -1,1 +1,1 @@
-"""Reads the blocks and transactions of a running ledger. Nothing is changed."""
+"""Reads the blocks and transactions of a running ledger, and deploys and calls the user's contracts."""

@@ -1,4 +1,4 @@
-"""The ways to a ledger for a platform's reader: gateways and short-lived pods, as in `bevel-tui check`."""
+"""The ways to a ledger for a platform's reader and contracts: gateways and short-lived pods, as in `bevel-tui check`."""
 
 from __future__ import annotations
 
@@ -6,14 +6,17 @@ import asyncio
 import secrets
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing
+from typing import Any
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.deploy.dns.addresses import locate_endpoints
-from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.ledger.pod_lines import follow_pod_lines
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.ledger_access import LedgerNode, PodUnavailable
@@ -24,11 +27,13 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.protocols.tls import Trust
-from bevel_tui.records.steps import CheckStep, Endpoint
+from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
 
 
 class ClusterLedger(ClusterPods):
-    """Implements `LedgerAccess` for connected clusters. `unwanted` is the reason why the user wants no pods, or empty."""
+    """Implements `ContractAccess` for connected clusters. `unwanted` is the reason why the user wants no pods, or empty."""
 
     def __init__(self, network: Network, plan: PlanLike, clusters: Mapping[str, Access], unwanted: str = "") -> None:
         super().__init__(network, clusters, unwanted)
@@ -97,3 +102,41 @@ class ClusterLedger(ClusterPods):
                     yield line
         except ApiError as error:
             raise PodUnavailable(f"cluster {command.cluster} rejected the pod: {error.message}") from None
+
+    def is_simulated(self, cluster: str) -> bool:
+        """Whether the cluster belongs to the sandbox."""
+        return cluster in self._clusters and self._clusters[cluster].simulation is not None
+
+    def read_secret(self, reference: SecretRef) -> str:
+        """The value of an environment variable or a file. Raises BevelError."""
+        return read_secret(SecretValue(env=reference.env, file=reference.file))
+
+    async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
+        """An object, or None if it does not exist."""
+        return await self._clusters[cluster].client.get(ref)
+
+    async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
+        """The objects of a kind in the API group ``v1`` that match a label selector."""
+        return await self._clusters[cluster].client.list("v1", kind, namespace, labels=labels)
+
+    async def create_object(self, cluster: str, obj: Object) -> dict[str, Any]:
+        """Create an object. If one of that name exists, return it unchanged."""
+        try:
+            return await self._clusters[cluster].client.create(self._add_labels(obj))
+        except ApiError as error:
+            existing = await self.get_object(cluster, ref_of(obj)) if error.status == 409 else None
+            if existing is None:
+                raise
+            return existing
+
+    async def apply_object(self, cluster: str, obj: Object) -> None:
+        """Create or update an object."""
+        await self._clusters[cluster].client.apply(self._add_labels(obj), force=True)
+
+    async def delete_object(self, cluster: str, ref: ObjectRef) -> None:
+        """Delete an object if it exists."""
+        await self._clusters[cluster].client.delete(ref)
+
+    def _add_labels(self, obj: Object) -> Object:
+        labels = {**network_labels(self._network.name), **get_labels(obj)}
+        return {**obj, "metadata": {**obj["metadata"], "labels": labels}}

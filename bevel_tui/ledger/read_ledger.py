@@ -34,7 +34,7 @@ async def follow_ledger(
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """Yield heights and blocks as `LedgerReader.follow` does. Raises BevelError."""
     reader = _find_reader(network)
-    async with _open_ledger(network, kubeconfig, parts, pods=pods) as ledger:
+    async with open_ledger(network, kubeconfig, parts, pods=pods) as ledger:
         try:
             async with aclosing(reader.follow(network, ledger, query)) as entries:
                 async for entry in entries:
@@ -48,7 +48,7 @@ async def open_entry(
 ) -> LedgerBlock | LedgerTransaction | None:
     """The block or transaction with this number, hash or id. None if the ledger has neither. Raises BevelError."""
     reader = _find_reader(network)
-    async with _open_ledger(network, kubeconfig, parts) as ledger:
+    async with open_ledger(network, kubeconfig, parts) as ledger:
         try:
             return await reader.read(network, ledger, name, channel)
         except LedgerUnreadable as refusal:
@@ -70,7 +70,7 @@ def _describe_refusal(refusal: LedgerUnreadable) -> BevelError:
 
 
 @asynccontextmanager
-async def _open_ledger(
+async def open_ledger(
     network: Network, kubeconfig: str | None, parts: Backends | None, *, pods: bool = True
 ) -> AsyncIterator[ClusterLedger]:
     """Connect and plan. Raises BevelError, also for what a cluster refuses later."""

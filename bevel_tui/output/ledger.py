@@ -1,4 +1,4 @@
-"""The output of `bevel-tui ledger`: lines, one JSON document, or JSON lines."""
+"""The output of `bevel-tui ledger` and `bevel-tui contract`: lines, one JSON document, or JSON lines."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ from dataclasses import asdict
 from typing import Any
 
 from bevel_tui.output.text_stream import Paper
+from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
-from bevel_tui.views.ledger_explorer import LedgerView, describe_block, describe_height, describe_result, list_details
+from bevel_tui.views.ledger_explorer import LedgerView, describe_block, describe_height, describe_result, list_contract_result, list_details
 from bevel_tui.views.state_labels import clean, glyph, style, word
 from bevel_tui.views.time_formats import time_of_day
 
@@ -80,4 +81,15 @@ def write_problem(paper: Paper, height: NodeHeight) -> None:
 def write_entry(paper: Paper, entry: LedgerBlock | LedgerTransaction) -> None:
     """Write an opened block or transaction."""
     for line in list_details(entry):
+        paper.line(*line, hang=len(line[0][0]))
+
+
+def to_result_document(result: ContractResult) -> str:
+    """The result of a contract's deployment or call as one JSON document."""
+    return json.dumps({"version": JSON_VERSION, "type": "contract-result", **asdict(result)}, indent=2)
+
+
+def write_contract_result(paper: Paper, result: ContractResult) -> None:
+    """Write the result of a contract's deployment or transaction."""
+    for line in list_contract_result(result):
         paper.line(*line, hang=len(line[0][0]))

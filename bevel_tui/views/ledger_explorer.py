@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Sequence
+import json
+from collections.abc import Iterable, Sequence, Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
 from bevel_tui.views.state_labels import Line, clean, plural
 from bevel_tui.views.time_formats import duration, time_of_day
@@ -160,6 +162,33 @@ def list_details(entry: LedgerBlock | LedgerTransaction) -> list[Line]:
             *(("sender", entry.sender) for _ in "1" if entry.sender not in entry.details.values()),
             *entry.details.items(),
         ]
+    return _align_facts(facts)
+
+
+def list_contract_result(result: ContractResult) -> list[Line]:
+    """The result of a contract's deployment or call, one line for each value."""
+    return _align_facts(
+        [
+            ("contract", result.contract),
+            ("function", result.function),
+            *result.details.items(),
+            ("channel", result.channel),
+            ("transaction", result.transaction),
+            ("block", "" if result.block is None else str(result.block)),
+            ("result", format_json_value(result.result)),
+            ("events", [f"{event.name} {format_json_value(event.values)}".strip() for event in result.events]),
+        ]
+    )
+
+
+def format_json_value(value: object) -> str:
+    """JSON data in one line. A text has no quotes, and None is empty."""
+    if value is None or isinstance(value, str):
+        return value or ""
+    return json.dumps(value, ensure_ascii=False)
+
+
+def _align_facts(facts: Sequence[tuple[str, str | Iterable[str]]]) -> list[Line]:
     width = max(len(name) for name, _ in facts) + 2
     lines: list[Line] = []
     for name, value in facts:

@@ -1,0 +1,241 @@
+"""`bevel-tui contract`: deploys and calls the user's contracts. Results go to stdout, so that they can be piped."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from bevel_tui.api import contracts
+from bevel_tui.cli.common import help_format, options
+from bevel_tui.records.errors import BevelError, Code
+
+if TYPE_CHECKING:
+    from bevel_tui.network.model import Network
+    from bevel_tui.records.contracts import ContractCall, ContractResult, ContractSource
+    from bevel_tui.records.events import AnyEvent
+
+#: bytes of a file with transient data
+_MAX_TRANSIENT = 512 * 1024
+
+
+@click.group(cls=help_format.Group)
+def command() -> None:
+    """Deploy your contract or chaincode to a running network, and call its functions.
+
+    Without a preset, the commands use the network in your contexts. Put -- before arguments that begin with a hyphen.
+
+    \b
+    Examples:
+      bevel-tui contract deploy ./assets --preset my-network.yaml
+      bevel-tui contract invoke assets CreateAsset a1 blue 5
+      bevel-tui contract query assets ReadAsset a1
+    """
+
+
+_request = options.options(
+    click.argument("arguments", metavar="[ARGUMENT]...", nargs=-1),
+    options.preset,
+    click.option("--organization", default="", metavar="ORG", help="The organization that acts. Default: your first one."),
+    click.option("--channel", default="", metavar="NAME", help="The channel (for ledgers that use channels)."),
+    click.option("--key-env", metavar="NAME", help="Environment variable with the private key of an account. Default: the organization's account."),
+    click.option("--key-file", metavar="FILE", help="File with the private key of an account."),
+    click.option("--value", type=click.IntRange(0), default=0, metavar="AMOUNT", help="Currency to send, in its smallest unit (wei)."),
+    click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True),
+    options.kubeconfig,
+    options.color,
+)
+_call = options.options(
+    click.argument("contract"),
+    click.argument("function"),
+    _request,
+    click.option("--user", default="", metavar="NAME", help="A user of the organization. Default: its administrator."),
+    click.option(
+        "--transient",
+        multiple=True,
+        metavar="KEY=VALUE",
+        help="Data that the ledger does not store. KEY=@FILE reads the value from a file. Repeatable.",
+    ),
+)
+
+
+@command.command("deploy")
+@click.argument("path", type=click.Path(exists=True, path_type=Path))
+@_request
+@click.option("--name", default="", metavar="NAME", help="The name for later calls. Default: the name of the folder or contract.")
+@options.charts
+@options.timeout
+@options.yes
+def contract_deploy(path: Path, name: str, **given: Any) -> None:
+    """Deploy a chaincode's source folder, or a contract that solc, Foundry or Hardhat has compiled.
+
+    The arguments go to the constructor or the first call. A chaincode is added to the preset, and the preset is deployed. If the
+    contract is unchanged, the command changes nothing.
+    """
+    from bevel_tui.records.contracts import ContractSource
+
+    source = ContractSource(path=path, name=name, **_read_request(given))
+    network = _choose_network(given, decide=False)
+    preset_text = None
+    if contracts.add_contract(network, source) is not None:
+        preset_text = _edit_preset(given["preset"], source)
+        _confirm_run(network, given)
+    result = asyncio.run(_deploy_contract(network, source, given))
+    if preset_text is not None:
+        from bevel_tui.cli.common.output_file import write_output
+
+        write_output(preset_text, Path(given["preset"]))
+        click.echo(f"The contract was added to {given['preset']}.", err=True)
+    if not result.changed:
+        click.echo(f"Contract {result.contract} is already deployed. Nothing was changed.", err=True)
+    _print_result(result, given)
+
+
+@command.command("invoke")
+@_call
+def contract_invoke(**given: Any) -> None:
+    """Call a function in a transaction, wait for the commit, and print the block and the result."""
+    call = _read_call(given)
+    network = _choose_network(given)
+    _print_result(asyncio.run(contracts.invoke_contract(network, call, kubeconfig=given["kubeconfig"])), given)
+
+
+@command.command("query")
+@_call
+def contract_query(**given: Any) -> None:
+    """Call a function without a transaction, and print only its result. The command changes nothing."""
+    call = _read_call(given)
+    network = _choose_network(given)
+    result = asyncio.run(contracts.query_contract(network, call, kubeconfig=given["kubeconfig"]))
+    _print_result(result, given, only_value=True)
+
+
+def _choose_network(given: dict[str, Any], *, decide: bool = True) -> Network:
+    from bevel_tui.cli.common.deployed_network import find_deployed_network
+
+    if given["preset"] is not None:
+        return options.load_network(given["preset"], given["own"], decide=decide)
+    return asyncio.run(find_deployed_network(given["own"], given["kubeconfig"]))
+
+
+def _read_request(given: dict[str, Any]) -> dict[str, Any]:
+    """The fields of `ContractRequest`."""
+    from pydantic import ValidationError
+
+    from bevel_tui.records.fields import SecretRef
+
+    key = None
+    if given["key_env"] is not None or given["key_file"] is not None:
+        try:
+            key = SecretRef(env=given["key_env"], file=given["key_file"])
+        except ValidationError:  # its text would repeat a key that was given instead of a name
+            raise click.UsageError("Specify either the name of a variable with --key-env, or a file with --key-file.") from None
+    return {"key": key, **{name: given[name] for name in ("arguments", "organization", "channel", "value")}}
+
+
+def _read_call(given: dict[str, Any]) -> ContractCall:
+    from bevel_tui.records.contracts import ContractCall
+
+    if not (given["contract"] and given["function"]):
+        raise click.UsageError("CONTRACT and FUNCTION must not be empty.")
+    return ContractCall(
+        contract=given["contract"],
+        function=given["function"],
+        user=given["user"],
+        transient=dict(map(_read_transient, given["transient"])),
+        **_read_request(given),
+    )
+
+
+def _read_transient(entry: str) -> tuple[str, bytes]:
+    from bevel_tui.records import text_files
+
+    key, separator, value = entry.partition("=")
+    if not (key and separator):
+        raise click.UsageError("--transient needs KEY=VALUE or KEY=@FILE.")
+    if not value.startswith("@"):
+        return key, value.encode(errors="surrogateescape")
+    try:
+        return key, text_files.read_bytes(Path(value[1:]).expanduser(), _MAX_TRANSIENT)
+    except (OSError, text_files.TooLargeError) as error:
+        reason = getattr(error, "strerror", None) or f"it is {error}"
+        raise click.UsageError(f"--transient {key}: {value[1:]} cannot be read: {reason}.") from None
+
+
+def _edit_preset(preset: str | None, source: ContractSource) -> str | None:
+    """The text of the preset with the contract; None if it has the contract already. Raises BevelError."""
+    from ruamel.yaml.error import YAMLError
+
+    from bevel_tui.network import load
+    from bevel_tui.network.update_preset import update_text
+
+    if preset is None or not Path(preset).is_file():
+        raise BevelError(
+            Code.USAGE,
+            "This ledger's contracts are part of the preset, so the command needs your preset file.",
+            remedy=f"Add --preset FILE. To copy a shipped preset: bevel-tui presets {preset or 'NAME'} > my-network.yaml",
+        )
+    text = load.read_text(Path(preset))
+    before = load.parse(text, source=preset)
+    after = contracts.add_contract(before, source, Path(preset).absolute().parent) or before
+    try:
+        new_text = update_text(text, before, after)
+    except YAMLError as error:
+        raise BevelError(Code.USAGE, f"{preset} cannot be updated.", details=(str(error),)) from None
+    load.parse(new_text, source=f"{preset} with this contract")
+    return None if new_text == text else new_text
+
+
+def _confirm_run(network: Network, given: dict[str, Any]) -> None:
+    """Ask before the first deployment of a network, which is much more than the user has named. Raises BevelError."""
+    from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+
+    if not given["yes"] and asyncio.run(read_deployed(network, kubeconfig=given["kubeconfig"])) is None:
+        question = f"Network {network.name} is not running. Deploy it with the contract to {describe_contexts(network)}?"
+        confirm(question, yes=False, remedy="Deploy the network first, or add --yes to deploy it with the contract.")
+
+
+async def _deploy_contract(network: Network, source: ContractSource, given: dict[str, Any]) -> ContractResult:
+    from bevel_tui.cli.common.signals import cancel_on_signals
+    from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
+    from bevel_tui.clusters.options import RunOptions
+
+    run_options = RunOptions(
+        kubeconfig=given["kubeconfig"],
+        charts=given["charts"],
+        gateway_charts=given["gateway_charts"],
+        timeout=given["timeout"] or RUN_BUDGET,
+    )
+
+    async def show(events: AsyncIterator[AnyEvent]) -> None:
+        code, view = await show_run(events, "text", given["color"])
+        if code and given["output"] == "text":
+            write_summary(view, given["color"], ())
+
+    if contracts.add_contract(network, source) is None:  # no run reacts to a cancellation, so Ctrl+C must end the command
+        return await contracts.deploy_contract(network, source, run_options)
+    with cancel_on_signals() as cancel:
+        return await contracts.deploy_contract(network, source, run_options, cancel=cancel, show=show)
+
+
+def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: bool = False) -> None:
+    from bevel_tui.output import ledger
+    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.views.ledger_explorer import format_json_value
+
+    paper = results(colour=given["color"])
+    if given["output"] == "json":
+        paper.raw(ledger.to_result_document(result))
+        return
+    if not only_value:
+        ledger.write_contract_result(paper, result)
+    for line in format_json_value(result.result).splitlines() if only_value else ():
+        paper.line(line)
+    if result.note:
+        Paper(sys.stderr).line(f"note: {result.note}")
