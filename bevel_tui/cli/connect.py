@@ -57,11 +57,20 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
 
 def connect(
-    preset: str, *, own: tuple[str, ...], output: Path | None, offline: bool, identity: str | None, force: bool, kubeconfig: str | None
+    preset: str,
+    *,
+    own: tuple[str, ...],
+    output: Path | None,
+    offline: bool,
+    identity: str | None,
+    force: bool,
+    kubeconfig: str | None,
 ) -> int:
     """`bevel-tui connect`. Raises BevelError."""
     if identity is not None and (offline or options.chosen_format()):
-        raise click.UsageError("--identity reads a key from a cluster into a file: omit --offline, -o text and -o json.")
+        raise click.UsageError(
+            "--identity reads a key from a cluster into a file: omit --offline, -o text and -o json."
+        )
     network = options.load_network(preset, own, decide=not offline)
     if network.has_undecided_domains:
         raise BevelError(
@@ -73,7 +82,9 @@ def connect(
         _print_addresses(network, form)
         return int(ExitCode.OK)
     output = output or Path(f"{network.name}-connection")
-    names, missing = asyncio.run(write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force))
+    names, missing = asyncio.run(
+        write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force)
+    )
     for reason in missing:
         click.echo(f"left out: {reason}", err=True)
     click.echo(f"{', '.join(names)} in {output}")
@@ -92,7 +103,13 @@ def _print_addresses(network: Network, form: str) -> None:
 
 
 async def write_files(
-    network: Network, output: Path, kubeconfig: str | None, *, offline: bool = False, identity: str | None = None, force: bool = False
+    network: Network,
+    output: Path,
+    kubeconfig: str | None,
+    *,
+    offline: bool = False,
+    identity: str | None = None,
+    force: bool = False,
 ) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Write the connection files to a folder. Returns their names, and reasons why something is left out. Raises
     BevelError."""

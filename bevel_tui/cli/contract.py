@@ -40,11 +40,23 @@ def command() -> None:
 _request = options.options(
     click.argument("arguments", metavar="[ARGUMENT]...", nargs=-1),
     options.preset,
-    click.option("--organization", default="", metavar="ORG", help="The organization that acts. Default: your first one."),
+    click.option(
+        "--organization", default="", metavar="ORG", help="The organization that acts. Default: your first one."
+    ),
     click.option("--channel", default="", metavar="NAME", help="The channel (for ledgers that use channels)."),
-    click.option("--key-env", metavar="NAME", help="Environment variable with the private key of an account. Default: the organization's account."),
+    click.option(
+        "--key-env",
+        metavar="NAME",
+        help="Environment variable with the private key of an account. Default: the organization's account.",
+    ),
     click.option("--key-file", metavar="FILE", help="File with the private key of an account."),
-    click.option("--value", type=click.IntRange(0), default=0, metavar="AMOUNT", help="Currency to send, in its smallest unit (wei)."),
+    click.option(
+        "--value",
+        type=click.IntRange(0),
+        default=0,
+        metavar="AMOUNT",
+        help="Currency to send, in its smallest unit (wei).",
+    ),
     click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True),
     options.kubeconfig,
     options.color,
@@ -60,17 +72,38 @@ _call = options.options(
         metavar="KEY=VALUE",
         help="Data that the ledger does not store. KEY=@FILE reads the value from a file. Repeatable.",
     ),
+    click.option(
+        "--endorser",
+        "endorsers",
+        multiple=True,
+        metavar="ORG",
+        help="An organization that endorses. Repeatable. Default: as the policy requires.",
+    ),
 )
 
 
 @command.command("deploy")
 @click.argument("path", type=click.Path(exists=True, path_type=Path))
 @_request
-@click.option("--name", default="", metavar="NAME", help="The name for later calls. Default: the name of the folder or contract.")
+@click.option(
+    "--name", default="", metavar="NAME", help="The name for later calls. Default: the name of the folder or contract."
+)
+@click.option(
+    "--registry", default="", metavar="HOST/PATH", help="Where to push a chaincode's image. Default: as in the preset."
+)
+@click.option(
+    "--collections",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    metavar="FILE",
+    help="A chaincode's private data collections, in JSON.",
+)
+@click.option(
+    "--policy", default="", metavar="POLICY", help="A chaincode's endorsement policy. Default: the channel's policy."
+)
 @options.charts
 @options.timeout
 @options.yes
-def contract_deploy(path: Path, name: str, **given: Any) -> None:
+def contract_deploy(path: Path, name: str, registry: str, collections: Path | None, policy: str, **given: Any) -> None:
     """Deploy a chaincode's source folder, or a contract that solc, Foundry or Hardhat has compiled.
 
     The arguments go to the constructor or the first call. A chaincode is added to the preset, and the preset is deployed. If the
@@ -78,7 +111,9 @@ def contract_deploy(path: Path, name: str, **given: Any) -> None:
     """
     from bevel_tui.records.contracts import ContractSource
 
-    source = ContractSource(path=path, name=name, **_read_request(given))
+    source = ContractSource(
+        path=path, name=name, registry=registry, collections=collections, policy=policy, **_read_request(given)
+    )
     network = _choose_network(given, decide=False)
     preset_text = None
     if contracts.add_contract(network, source) is not None:
@@ -133,7 +168,9 @@ def _read_request(given: dict[str, Any]) -> dict[str, Any]:
         try:
             key = SecretRef(env=given["key_env"], file=given["key_file"])
         except ValidationError:  # its text would repeat a key that was given instead of a name
-            raise click.UsageError("Specify either the name of a variable with --key-env, or a file with --key-file.") from None
+            raise click.UsageError(
+                "Specify either the name of a variable with --key-env, or a file with --key-file."
+            ) from None
     return {"key": key, **{name: given[name] for name in ("arguments", "organization", "channel", "value")}}
 
 
@@ -146,6 +183,7 @@ def _read_call(given: dict[str, Any]) -> ContractCall:
         contract=given["contract"],
         function=given["function"],
         user=given["user"],
+        endorsers=given["endorsers"],
         transient=dict(map(_read_transient, given["transient"])),
         **_read_request(given),
     )
@@ -196,7 +234,9 @@ def _confirm_run(network: Network, given: dict[str, Any]) -> None:
     from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 
     if not given["yes"] and asyncio.run(read_deployed(network, kubeconfig=given["kubeconfig"])) is None:
-        question = f"Network {network.name} is not running. Deploy it with the contract to {describe_contexts(network)}?"
+        question = (
+            f"Network {network.name} is not running. Deploy it with the contract to {describe_contexts(network)}?"
+        )
         confirm(question, yes=False, remedy="Deploy the network first, or add --yes to deploy it with the contract.")
 
 
@@ -217,7 +257,9 @@ async def _deploy_contract(network: Network, source: ContractSource, given: dict
         if code and given["output"] == "text":
             write_summary(view, given["color"], ())
 
-    if contracts.add_contract(network, source) is None:  # no run reacts to a cancellation, so Ctrl+C must end the command
+    if (
+        contracts.add_contract(network, source) is None
+    ):  # no run reacts to a cancellation, so Ctrl+C must end the command
         return await contracts.deploy_contract(network, source, run_options)
     with cancel_on_signals() as cancel:
         return await contracts.deploy_contract(network, source, run_options, cancel=cancel, show=show)

@@ -126,7 +126,9 @@ def read_secret(reference: SecretValue) -> str:
     try:
         return _look_up(reference)
     except LookupError as error:
-        raise BevelError(Code.SECRET_UNSET, f"The {error.args[0]}.", remedy="Set the variable, or create the file.") from None
+        raise BevelError(
+            Code.SECRET_UNSET, f"The {error.args[0]}.", remedy="Set the variable, or create the file."
+        ) from None
 
 
 def secret_references(step: Step) -> Iterator[SecretValue]:

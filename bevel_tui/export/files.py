@@ -90,7 +90,9 @@ def write_export(
             raise BevelError(Code.USAGE, f"{folder} is not empty", remedy="Choose another folder, or add --force.")
         count = 0
         for path, text in files.items():
-            _write_file(folder / path, text.encode(), executable=path.endswith(".sh"), secret=path.endswith((".token", ".key")))
+            _write_file(
+                folder / path, text.encode(), executable=path.endswith(".sh"), secret=path.endswith((".token", ".key"))
+            )
             count += 1
         for chart, tree in charts.items():
             for path, content in run_at_upgrades(tree).items():

@@ -40,6 +40,10 @@ _OPTIONS = {
     "value": "--value",
     "user": "--user",
     "transient": "--transient",
+    "endorsers": "--endorser",
+    "registry": "--registry",
+    "collections": "--collections",
+    "policy": "--policy",
 }
 
 ShowRun = Callable[[AsyncIterator[AnyEvent]], Awaitable[object]]
@@ -85,7 +89,9 @@ async def _deploy_network(
     finished = next(event for event in reversed(seen) if isinstance(event, RunFinished))
     if finished.outcome not in ("ok", "unreachable"):  # after a failed check, the contract is deployed all the same
         by_outcome = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
-        code = next((code for code in Code if code == finished.code), by_outcome.get(finished.outcome, Code.STEP_FAILED))
+        code = next(
+            (code for code in Code if code == finished.code), by_outcome.get(finished.outcome, Code.STEP_FAILED)
+        )
         details = tuple((finished.error or "").splitlines())
         raise BevelError(code, "The contract was not deployed.", remedy=finished.remedy, details=details)
     return any(isinstance(event, ReleaseApplied) for event in seen)
@@ -137,7 +143,7 @@ def _find_module(network: Network, request: ContractRequest) -> Contracts:
         raise BevelError(Code.USAGE, f"bevel-tui does not deploy or call contracts on {kind.title}.", remedy=remedy)
     for name, option in _OPTIONS.items():
         if getattr(request, name, None) and name not in module.OPTIONS:
-            raise BevelError(Code.USAGE, f"{kind.title} does not use {option}.", remedy=f"Omit the {name}.")
+            raise BevelError(Code.USAGE, f"{kind.title} does not use {option}.", remedy="Omit the option.")
     if request.organization:
         _require_own_organization(network, request.organization)
     return module

@@ -9,7 +9,14 @@ from typing import Any
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
-from bevel_tui.views.ledger_explorer import LedgerView, describe_block, describe_height, describe_result, list_contract_result, list_details
+from bevel_tui.views.ledger_explorer import (
+    LedgerView,
+    describe_block,
+    describe_height,
+    describe_result,
+    list_contract_result,
+    list_details,
+)
 from bevel_tui.views.state_labels import clean, glyph, style, word
 from bevel_tui.views.time_formats import time_of_day
 

@@ -36,6 +36,12 @@ class ContractSource(ContractRequest):
     """A source folder or a compiled contract, depending on the platform."""
     name: str = ""
     """The name by which calls find the contract. Default: from `path`."""
+    registry: str = ""
+    """``HOST/PATH`` to which the contract's image is pushed."""
+    collections: Path | None = None
+    """A file that defines private data collections."""
+    policy: str = ""
+    """The organizations that must endorse a transaction, as a signature policy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,6 +54,8 @@ class ContractCall(ContractRequest):
     """A user of the organization. Default: its administrator."""
     transient: Mapping[str, bytes] = field(default_factory=dict, repr=False)
     """Data that the contract receives and the ledger does not store."""
+    endorsers: tuple[str, ...] = ()
+    """The organizations that endorse the transaction. Default: enough of them to satisfy the policy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

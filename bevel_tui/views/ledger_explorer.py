@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections import deque
 import json
-from collections.abc import Iterable, Sequence, Sequence
+from collections import deque
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.records.contracts import ContractResult
