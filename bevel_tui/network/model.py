@@ -28,9 +28,9 @@ from bevel_tui.records.network import (
     Registry,
     Rfc2136,
     Storage,
-    Toleration,
     Vault,
 )
+from bevel_tui.records.pods import Toleration
 
 __all__ = [
     "API_VERSION",

@@ -11,6 +11,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from bevel_tui.network import schema
+from bevel_tui.records import pods
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, printable
 from bevel_tui.records.spelling_suggestions import find_nearest, format_value, suggest_word
 
@@ -30,6 +31,11 @@ PATTERNS: dict[str, str] = {
     r"^[A-Za-z_][A-Za-z0-9_]*$": "must be the name of an environment variable (letters, digits, underscores)",
     r"^[0-9]{1,5}-[0-9]{1,5}$": "must be a range of ports such as 15010-15050",
     r"^https?://": "must be a URL that begins with https:// or http://",
+    pods.MIRROR_PATTERN: "must be a registry with an optional path, such as registry.example.com/ledger (no scheme, no final slash)",
+    pods.IMAGE_PATTERN: "must be an image such as ghcr.io/example/server:1.0",
+    pods.KEY_PATTERN: "must be a key such as team or example.com/team",
+    pods.LABEL_PATTERN: "must be a label value: at most 63 letters, digits, dots, underscores and hyphens",
+    pods.OBJECT_NAME_PATTERN: "can contain only lower-case letters, digits, dots and hyphens",
     r"^oci://": "must be a URL that begins with oci://",
     r"^sha256:[0-9a-f]{64}$": "must be sha256: followed by 64 hexadecimal digits",
     r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$": "must be an X.509 subject such as O=Supplychain,L=London,C=GB",

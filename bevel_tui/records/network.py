@@ -18,6 +18,7 @@ from bevel_tui.records import address_names
 from bevel_tui.records.exposure import Exposure
 from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, SecretRef, Subject, Text
 from bevel_tui.records.monitoring import Monitoring
+from bevel_tui.records.pods import Pods, PodSettings, Role, RoleSettings, Toleration, combine_settings
 
 GatewayName = Literal["haproxy", "ambassador", "istio", "none"]
 
@@ -120,6 +121,7 @@ class Cluster(Model):
         ),
     )
     dns: DnsMode | None = Field(None, description="DNS mode for this cluster. Overrides dns.mode.")
+    pods: Pods = Field(Pods(), description="Settings for the pods in this cluster. They override those of the network.")
 
     @model_serializer(mode="wrap")
     def _write_auto(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
@@ -251,12 +253,20 @@ class Charts(Model):
 
 
 class Registry(Model):
-    """A private image registry. bevel-tui creates a pull secret for the registry in each namespace."""
+    """The login to a private image registry. With a username and password, bevel-tui creates the pull secret in each
+    namespace. Without them, the pull secret must exist. To pull all images from the registry, also set `pods.mirror`.
+    """
 
-    server: Text = Field(description="Registry host, for example registry.example.com.")
-    username: SecretRef = Field(description="Username for pulling images.")
-    password: SecretRef = Field(description="Password or token for pulling images.")
+    server: Text | None = Field(None, description="Registry host, for example registry.example.com.")
+    username: SecretRef | None = Field(None, description="Username for pulling images.")
+    password: SecretRef | None = Field(None, description="Password or token for pulling images.")
     pull_secret: Name = Field("regcred", description="Name of the pull secret.")
+
+    @model_validator(mode="after")
+    def _check_login(self) -> Registry:
+        if (self.username or self.password) and not (self.server and self.username and self.password):
+            raise ValueError("a login needs server, username and password; an existing Secret needs only pull_secret")
+        return self
 
 
 class Vault(Model):
@@ -276,21 +286,6 @@ class Vault(Model):
     kubernetes_urls: dict[Name, str] = Field(
         {},
         description="URL that Vault uses to reach each cluster's API server. Default: the URL in the kubeconfig.",
-    )
-
-
-class Toleration(Model):
-    """A toleration, as in a pod spec."""
-
-    key: Text | None = Field(
-        None, description="Taint key. To tolerate all taints, omit the key and use the `Exists` operator."
-    )
-    operator: Literal["Exists", "Equal"] = Field(
-        "Equal", description="`Equal` compares the key and the value; `Exists` compares only the key."
-    )
-    value: str | None = Field(None, description="Taint value to match when the operator is `Equal`.")
-    effect: Literal["NoSchedule", "PreferNoSchedule", "NoExecute"] | None = Field(
-        None, description="Taint effect. Default: all effects."
     )
 
 
@@ -401,6 +396,7 @@ class Network(Model):
         description="HashiCorp Vault settings. If you do not use Vault, keys are stored only in Kubernetes Secrets.",
     )
     placement: Placement = Field(Placement(), description="Controls which Kubernetes nodes the pods can run on.")
+    pods: Pods = Field(Pods(), description="Images, sizes, labels and scheduling of all pods.")
     probe: Probe = Field(Probe(), description="Settings for the reachability checks.")
     monitoring: Monitoring | None = Field(
         None,
@@ -451,6 +447,16 @@ class Network(Model):
             if cluster.name == name:
                 return cluster
         raise KeyError(name)
+
+    def pod_settings(self, cluster: str, role: Role) -> RoleSettings:
+        """What the preset states for the pods of a role in a cluster. `placement` and `registry` are the weakest place."""
+        local = self.cluster(cluster).pods
+        general = PodSettings.model_construct(
+            node_selector=self.placement.node_selector,
+            tolerations=self.placement.tolerations or None,
+            pull_secret=self.registry.pull_secret if self.registry else None,
+        )
+        return combine_settings(general, self.pods, local, self.pods.roles.get(role), local.roles.get(role))
 
     def dns_mode(self, cluster: Cluster) -> DnsMode:
         """The DNS mode of a cluster: its own, or else the network's. Names that contain the address need no records."""

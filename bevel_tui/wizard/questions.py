@@ -338,7 +338,7 @@ SECTIONS: tuple[Section, ...] = (
         "Services",
         "Set up DNS records, keys, images, monitoring and charts.",
         services,
-        ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement"),
+        ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods"),
     ),
     Section("review", "Review", "Review your answers, then deploy.", nothing),
 )

@@ -113,6 +113,9 @@ def _write_docker(writing: Writing) -> dict[str, Any]:
     if registry is None:
         return {"url": own_images}
     path = ("registry",)
+    if registry.server is None or registry.username is None or registry.password is None:
+        writing.lose(path, "Bevel's playbooks create the pull secret, and need a login for it")
+        return {"url": own_images}
     host = registry.server if _REGISTRY.fullmatch(registry.server) else own_images
     if host.split("/", maxsplit=1)[0] != registry.server:
         writing.lose((*path, "server"), "is not a registry that Bevel's schema accepts")
@@ -204,7 +207,7 @@ _GITOPS = {
 def _note_lost_settings(writing: Writing) -> None:
     """Settings outside organizations that network.yaml cannot hold."""
     network = writing.network
-    for name in ("charts", "placement", "probe"):
+    for name in ("charts", "placement", "pods", "probe"):
         if getattr(network, name) != type(network).model_fields[name].default:
             writing.lose((name,), "only affects bevel-tui, not Bevel's playbooks")
     if network.vault is None:
@@ -233,7 +236,7 @@ def _note_lost_settings(writing: Writing) -> None:
                 writing.lose((*path, "provider"), "Bevel's schema requires a provider; the file uses minikube")
         if cluster.domain and network.gateway.type == "none" and not by_address:
             writing.lose((*path, "domain"), "it has no effect without a gateway")
-        for name in ("storage", "existing_gateway", "gateway_annotations", "dns"):
+        for name in ("storage", "existing_gateway", "gateway_annotations", "dns", "pods"):
             if getattr(cluster, name) != type(cluster).model_fields[name].default:
                 writing.lose((*path, name), "Bevel's playbooks have no such setting")
         if cluster.public_ip and not by_address:

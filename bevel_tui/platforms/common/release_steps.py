@@ -79,14 +79,21 @@ def secret_steps(network: Network, organization: Organization) -> tuple[SecretSt
             # with two keys, because the Fabric CA chart reads another one than the other charts
             ca = secret_reference(network.vault.ca)
             secrets.append((VAULT_CA, "Opaque", (("ca.crt.pem", ca), ("ca-crt.pem", ca))))
-    if network.registry is not None:
-        login: Data = (
-            ("server", network.registry.server),
-            ("username", secret_reference(network.registry.username)),
-            ("password", secret_reference(network.registry.password)),
-        )
+    if network.registry is not None and (login := build_registry_login(network)):
         secrets.append((network.registry.pull_secret, "kubernetes.io/dockerconfigjson", login))
     return tuple(secret_step(network, organization, name, data, kind) for name, kind, data in secrets)
+
+
+def build_registry_login(network: Network) -> Data:
+    """The data of the pull secret. Empty if the preset has no login, so that bevel-tui creates no pull secret."""
+    registry = network.registry
+    if registry is None or registry.server is None or registry.username is None or registry.password is None:
+        return ()
+    return (
+        ("server", registry.server),
+        ("username", secret_reference(registry.username)),
+        ("password", secret_reference(registry.password)),
+    )
 
 
 def secret_step(
