@@ -67,8 +67,8 @@ async def make_final_plan(run: Run) -> None:
 
 
 def _plan_new_network(run: Run, planner: Planner) -> None:
-    if run.command == "deploy" and run.options.charts is None:
-        refuse_new_network(run.network)
+    if run.command == "deploy":
+        refuse_new_network(run.network, has_own_charts=run.options.charts is not None)
     taken_ports = run.shared.taken()
     run.history.new_state = Past.of(run.network, taken_ports)
     # the run began with the plan of a new network, which only changes if other networks use its ports

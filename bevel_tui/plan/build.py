@@ -109,12 +109,14 @@ def _check_rules(network: Network) -> tuple[str, ...]:
     return tuple(p.message for p in rule_problems)
 
 
-def refuse_new_network(network: Network) -> None:
-    """Refuse what only a network that runs already may keep: a version with which the charts start no node.
+def refuse_new_network(network: Network, *, has_own_charts: bool = False) -> None:
+    """Refuse what only a network that runs already may keep, such as a version with which Bevel's charts start no node.
 
     Raises BevelError(PRESET_INVALID).
     """
     errors = [problem for problem in rules.problems(resolve_network(network, None)) if problem.severity == "error"]
+    if has_own_charts:
+        errors = [problem for problem in errors if problem.code != rules.CANNOT_START]
     if errors:
         raise _refusal(network, errors)
 

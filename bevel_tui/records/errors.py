@@ -54,6 +54,7 @@ class Code(StrEnum):
     HELM_MISSING = "helm-missing"
     FIXED_FIELD = "fixed-field"
     STEP_FAILED = "step-failed"
+    BUILD_FAILED = "build-failed"
     CONTRACT_REFUSED = "contract-refused"
     LEDGER_UNREACHABLE = "ledger-unreachable"
     TIMEOUT = "timed-out"
@@ -90,6 +91,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.HELM_MISSING: ExitCode.USAGE,
     Code.FIXED_FIELD: ExitCode.FAILED,
     Code.STEP_FAILED: ExitCode.FAILED,
+    Code.BUILD_FAILED: ExitCode.FAILED,
     Code.CONTRACT_REFUSED: ExitCode.FAILED,
     Code.LEDGER_UNREACHABLE: ExitCode.UNREACHABLE,
     Code.TIMEOUT: ExitCode.TIMEOUT,
@@ -133,6 +135,7 @@ REMEDY: dict[Code, str] = {
     ),
     Code.FIXED_FIELD: "Restore the old value, or delete the object with --cascade=orphan and deploy again.",
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
+    Code.BUILD_FAILED: "The clusters are unchanged. Correct the cause in the builder's output, then run the same command again.",
     Code.CONTRACT_REFUSED: "The ledger's data is unchanged. Check the arguments, and whether the sender may call the function.",
     Code.LEDGER_UNREACHABLE: "To find out why the node does not respond, run `bevel-tui check`.",
     Code.TIMEOUT: "Run the same command again to continue, or increase --timeout.",

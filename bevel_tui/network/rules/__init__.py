@@ -87,4 +87,4 @@ def _tolerate_running_names(network: Network, problem: Problem) -> Problem:
     return problem
 
 
-__all__ = ["Problem", "Rule", "all_rules", "is_refusal", "problems", "rules_of"]
+__all__ = ["CANNOT_START", "Problem", "Rule", "all_rules", "is_refusal", "problems", "rules_of"]

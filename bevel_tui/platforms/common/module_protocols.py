@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.destructive_change import Consequence
+    from bevel_tui.records.image_build import ImageBuild
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
     from bevel_tui.records.network import Network, Organization
     from bevel_tui.records.objects import Object
@@ -52,6 +53,7 @@ Part = Literal[
     "adoption",
     "ledger_reader",
     "contracts",
+    "sources",
 ]
 
 #: (an earlier release of a step, the condition for which a step between the two waited) -> the condition for which the step
@@ -204,6 +206,18 @@ class Contracts(Protocol):
 
         They contain a private key only with `identity`, in a file whose name ends with ``.key``.
         """
+        ...
+
+
+class Sources(Protocol):
+    """Module `sources`: the user's code in folders on this machine, which a deployment builds into images."""
+
+    def read_versions(self, network: Network) -> Network:
+        """The network with the versions that follow from the folders' content. Raises BevelError."""
+        ...
+
+    def list_builds(self, network: Network) -> Sequence[ImageBuild]:
+        """The images that this operator's pods need. Their tags are the versions in `network`."""
         ...
 
 

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
         Part,
         Planner,
         Rules,
+        Sources,
     )
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
@@ -188,6 +189,10 @@ class Platform(PlatformNaming):
     def contracts(self) -> Contracts | None:
         """Module `contracts`, if `bevel-tui contract` supports the platform."""
         return cast("Contracts | None", self._load_optional("contracts"))
+
+    def sources(self) -> Sources | None:
+        """Module `sources`, if a preset of the platform can name source code."""
+        return cast("Sources | None", self._load_optional("sources"))
 
     def certificates(self) -> Certificates | None:
         """Module `certificates`, if the platform has one."""
