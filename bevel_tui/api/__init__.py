@@ -27,6 +27,7 @@ from bevel_tui.api.backup import (
     unseal_backup,
 )
 from bevel_tui.api.contexts import contexts, doctor, log_in, look, terminal_taken
+from bevel_tui.api.contracts import add_contract, deploy_contract, invoke_contract, list_contracts, query_contract
 from bevel_tui.api.diagnosis import (
     act,
     actions,
@@ -72,11 +73,14 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.public_material import Place
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
+    from bevel_tui.records.contracts import ContractCall, ContractSource
     from bevel_tui.records.fields import SecretRef
 
 #: argument types; each costs an import that most callers do not need
 _TYPES = {
     "Cancellation": "bevel_tui.clusters.stop_pause_retry",
+    "ContractCall": "bevel_tui.records.contracts",
+    "ContractSource": "bevel_tui.records.contracts",
     "Options": "bevel_tui.platforms.common.network_yaml.bevel_yaml",
     "Place": "bevel_tui.clusters.public_material",
     "RunOptions": "bevel_tui.clusters.options",
@@ -85,12 +89,15 @@ _TYPES = {
 
 __all__ = [
     "Cancellation",
+    "ContractCall",
+    "ContractSource",
     "Options",
     "Place",
     "RunOptions",
     "SecretRef",
     "act",
     "actions",
+    "add_contract",
     "adopt",
     "bundle",
     "certificates",
@@ -99,6 +106,7 @@ __all__ = [
     "check_volumes",
     "contexts",
     "deploy",
+    "deploy_contract",
     "destroy",
     "diagnose",
     "dns_forms",
@@ -113,6 +121,8 @@ __all__ = [
     "footprint",
     "hand_over",
     "import_network_yaml",
+    "invoke_contract",
+    "list_contracts",
     "load",
     "load_snapshot",
     "log_in",
@@ -126,6 +136,7 @@ __all__ = [
     "private_charts",
     "publish_volumes",
     "published",
+    "query_contract",
     "renew",
     "restore_backup",
     "restore_volumes",

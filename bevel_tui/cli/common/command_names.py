@@ -33,8 +33,11 @@ SECTIONS = {
         "bundle": "Write a support archive with secrets masked.",
         "report": "Show a run report as Markdown, HTML or JSON.",
     },
+    "Develop": {
+        "contract": "Deploy your contract or chaincode, and call its functions.",
+        "connect": "Write addresses and a client program for applications.",
+    },
     "Share": {
-        "connect": "Write connection profiles and addresses for applications.",
         "handoff": "Exchange public material with the operators of other clusters.",
         "import": "Convert a Bevel network.yaml to a preset.",
         "export": "Convert a preset to network.yaml, Flux, Argo CD or helmfile.",

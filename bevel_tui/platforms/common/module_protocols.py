@@ -171,7 +171,7 @@ class LedgerReader(Protocol):
 class Contracts(Protocol):
     """Module `contracts`: deploys and calls the user's contracts. Every function raises BevelError."""
 
-    #: the optional fields of a request that the platform uses, of: channel, key, value, user, transient
+    #: the fields of a request that the platform uses, other than names, `arguments` and `organization`
     OPTIONS: Collection[str]
     #: the shell command that runs the client program in the folder that `bevel-tui connect` has written
     RUN_CLIENT: str
