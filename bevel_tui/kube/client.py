@@ -129,6 +129,19 @@ class KubeClient(Transport):
         )
         return answer
 
+    async def try_create(self, obj: Object) -> dict[str, Any]:
+        """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
+        query = {"fieldManager": self.manager, "dryRun": "All"}
+        answer: dict[str, Any] = await self.request(
+            "POST", await self.path(ref_of(obj), named=False), body=obj, query=query
+        )
+        return answer
+
+    async def try_patch(self, ref: ObjectRef, body: Any) -> None:
+        """Like `patch` with a merge patch, as a dry run."""
+        query = {"fieldManager": self.manager, "dryRun": "All"}
+        await self.request("PATCH", await self.path(ref), body=body, query=query, content_type=_PATCH["merge"])
+
     async def apply(self, obj: Object, *, force: bool = False, manager: str | None = None) -> dict[str, Any]:
         """Apply an object with server-side apply, as this client's field manager unless another one is named."""
         query = {"fieldManager": manager or self.manager, "force": "true" if force else "false"}

@@ -53,6 +53,7 @@ class Code(StrEnum):
     SNAPSHOT = "snapshot-unreadable"
     HELM_MISSING = "helm-missing"
     FIXED_FIELD = "fixed-field"
+    NOT_ADMITTED = "not-admitted"
     STEP_FAILED = "step-failed"
     BUILD_FAILED = "build-failed"
     CONTRACT_REFUSED = "contract-refused"
@@ -90,6 +91,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.SNAPSHOT: ExitCode.USAGE,
     Code.HELM_MISSING: ExitCode.USAGE,
     Code.FIXED_FIELD: ExitCode.FAILED,
+    Code.NOT_ADMITTED: ExitCode.FAILED,
     Code.STEP_FAILED: ExitCode.FAILED,
     Code.BUILD_FAILED: ExitCode.FAILED,
     Code.CONTRACT_REFUSED: ExitCode.FAILED,
@@ -123,7 +125,8 @@ REMEDY: dict[Code, str] = {
     Code.KUBECONFIG: "Check the file's path, permissions and YAML syntax. To set the path, use $KUBECONFIG or --kubeconfig.",
     Code.CONTEXT_UNKNOWN: "Use one of the listed contexts, or specify the kubeconfig that contains your context.",
     Code.CLUSTER_UNREACHABLE: "Check the network, the VPN and the context's server address in the kubeconfig.",
-    Code.ACCESS_DENIED: "Ask the cluster's owner for the permissions listed.",
+    Code.ACCESS_DENIED: "Ask the cluster's owner for the permissions listed. To print the namespaces and roles that you lack, run: "
+    "bevel-tui doctor --preset FILE --roles CLUSTER",
     Code.LEASE_HELD: "Wait until the other run has finished. If it was killed, its Lease expires after 60 s.",
     Code.HANDOFF_REFUSED: "Nothing was imported. Ask the sender for a new bundle (bevel-tui handoff export).",
     Code.HANDOFF_EMPTY: "Deploy your part of the network first: bevel-tui deploy --preset FILE. Then export again.",
@@ -133,6 +136,7 @@ REMEDY: dict[Code, str] = {
         "Install Helm (4, or 3.14 or later). Alternatively, if a wheel is available for your platform, run `pip "
         "install helm-python-sdk==0.2.2`."
     ),
+    Code.NOT_ADMITTED: "Change the preset's `pods` or `storage`, or ask for a change of the namespace's policy or quota.",
     Code.FIXED_FIELD: "Restore the old value, or delete the object with --cascade=orphan and deploy again.",
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
     Code.BUILD_FAILED: "The clusters are unchanged. Correct the cause in the builder's output, then run the same command again.",

@@ -307,6 +307,10 @@ class Probe(Model):
         True,
         description="Whether to also run the checks from a short-lived pod in each cluster during `check` and at the end of a deployment.",
     )
+    admission: bool = Field(
+        True,
+        description="Whether to try the planned pods against each cluster's policies and quotas before the first change.",
+    )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",
         description="Image for the probe pod. It must contain sh, curl and openssl. Bevel's charts also use the default image.",
