@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from bevel_tui.gateways import registry
+from bevel_tui.platforms.common import container_changes
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, change_manifest
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.registry import PLATFORMS
@@ -32,6 +33,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     platform and no gateway of this version installs.
     """
     rendered = _find_module(step.chart, step.origin).manifests(step)
+    if container_changes.CONTAINER_CHANGES in step.patches:
+        rendered = tuple(container_changes.change_manifest(manifest, step.values) for manifest in rendered)
     if POD_POLICY in step.patches:
         rendered = tuple(change_manifest(manifest, step.values) for manifest in rendered)
     if EXISTING_STORAGE_CLASS in step.patches:

@@ -70,7 +70,7 @@ async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkey
 
 def node(name: str, kind: str, organization: str, **more: Any) -> InstalledRelease:
     values = {
-        "global": {"version": "2.5.9"},
+        "global": {"version": "2.5.3"},
         "certs": {"orgData": {"orgName": organization}},
         kind: {"localMspId": f"{organization}MSP"},
     }
@@ -128,6 +128,6 @@ def test_names_of_a_network_yaml_are_kept() -> None:
     assert store.names == {"store-ca": "ca-store", "peer0": "store-peer", "peer0-trade": "trade-store-peer"}
     assert found.platform["channels"] == [{"name": "trade", "participants": ["manufacturer", "store"]}]
     assert dict(found.unknown) == {
-        "platform.version": "existing nodes keep version 2.5.9; new nodes use 2.5.4",
+        "platform.version": "existing nodes keep version 2.5.3; new nodes use 2.5.4",
         "platform.chaincodes": "releases install-coffee stay unchanged; the preset has no chaincode",
     }

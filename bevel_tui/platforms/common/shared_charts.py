@@ -10,7 +10,7 @@ import json
 import re
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common import manifest_builders, pod_policy
+from bevel_tui.platforms.common import container_changes, manifest_builders, pod_policy
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
 from bevel_tui.records.objects import MutableObject, get_spec
@@ -57,7 +57,7 @@ VAULT_MGMT = (
 )
 
 
-ALPINE = "ghcr.io/hyperledger/bevel-alpine:latest"
+ALPINE = f"{container_changes.BEVEL_ALPINE}:latest"
 VAULT_SCRIPT = "bevel-vault-script"
 PACKAGES = "package-manager"
 
@@ -211,6 +211,7 @@ def storage_class(chart: Chart, alias: str = "storage") -> MutableObject:
 PATCHES = {
     ACCOUNT_PULL_SECRET: account_pull_secret,
     EXISTING_STORAGE_CLASS: existing_storage_class,
+    **container_changes.PATCHES,
     pod_policy.POD_POLICY: pod_policy.add_pod_policy,
     pod_policy.NO_TRACING: pod_policy.remove_tracing,
 }

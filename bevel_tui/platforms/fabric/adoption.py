@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, get_args
+from typing import Any
 
 from bevel_tui.platforms.common.adoption_records import (
     Description,
@@ -14,9 +14,10 @@ from bevel_tui.platforms.common.adoption_records import (
     as_planned,
     given_names,
 )
-from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
+from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, channel_participation
 from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL
-from bevel_tui.platforms.fabric.settings import Fabric, FabricUser
+from bevel_tui.platforms.fabric.settings import FabricUser
 
 #: a network keeps the Fabric version that founded it, and its nodes keep all other values
 DECIDED: Mapping[str, Sequence[str]] = {}
@@ -78,15 +79,18 @@ def _find_closest_version(
     genesis: InstalledRelease, nodes: Sequence[InstalledRelease]
 ) -> tuple[str, list[tuple[str, str]]]:
     """The preset's version that is closest to the running one, and a note if they differ."""
-    running = next((text for node in (*nodes, genesis) if (text := node.text("global.version"))), "2.5.4")
-    preset_versions = get_args(Fabric.model_fields["version"].annotation)
-    # the charts search for "2.5" in the version; without it they create a system channel
-    closest = next(
-        (version for version in preset_versions if ("2.5" in version) == ("2.5" in running)), preset_versions[-1]
-    )
-    if running == closest:
-        return closest, []
+    running = next((text for node in (*nodes, genesis) if (text := _read_version(node))), "2.5.4")
+    if images.is_supported(running):
+        return running, []
+    closest = "2.5.4" if channel_participation(running) else "2.2.2"
     return closest, [("platform.version", f"existing nodes keep version {running}; new nodes use {closest}")]
+
+
+def _read_version(release: InstalledRelease) -> str:
+    """The tag of a node's image. In an export of bevel-tui, it can differ from the chart's version."""
+    changes = release.value("global.containerChanges", {})
+    image = (changes.get(images.BEVEL_ORDERER) or changes.get(images.BEVEL_PEER) or {}).get("image")
+    return image.rpartition(":")[2] if image else release.text("global.version")
 
 
 def _organization_name(place: Place) -> str:

@@ -5,11 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Node, Part, Reading
+from bevel_tui.platforms.fabric.images import BEVEL_VERSIONS, SUPPORTED_VERSIONS, is_supported
 from bevel_tui.platforms.fabric.names import CONSORTIUM
 from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_chaincodes
 from bevel_tui.platforms.fabric.settings import Fabric
-
-VERSIONS = ("2.2.2", "2.5.4")
 
 
 def read(reading: Reading) -> Part:
@@ -38,8 +37,8 @@ def read(reading: Reading) -> Part:
 def _read_version(network: Node, part: Part) -> None:
     version, node = network.text("version"), network.get("version")
     # the operator mode, which is refused, has versions of its own
-    nearest = next((known for known in VERSIONS if known.rpartition(".")[0] == version.rpartition(".")[0]), None)
-    if version in VERSIONS:
+    nearest = next((known for known in BEVEL_VERSIONS if known.rpartition(".")[0] == version.rpartition(".")[0]), None)
+    if is_supported(version):
         part.platform["version"] = version
     elif not version:
         network.note("changed", f"has no Fabric version; the preset uses {Fabric.model_fields['version'].default}")
@@ -47,7 +46,7 @@ def _read_version(network: Node, part: Part) -> None:
         part.platform["version"] = nearest
         node.note("changed", f"Bevel has no images for Fabric {version}; the preset uses {nearest}")
     else:
-        node.note("refused", f"Fabric {version} is not supported; Bevel has images for {' and '.join(VERSIONS)}")
+        node.note("refused", f"Fabric {version} is not supported; use {SUPPORTED_VERSIONS}")
 
 
 def _refuse_settings(reading: Reading) -> None:

@@ -1,0 +1,209 @@
+"""Changes that a platform makes to the containers of Bevel's charts: other images, programs, folders and probes.
+
+The charts derive image tags from one version, download programs when they run, and write wherever root can. One patch
+corrects this for all charts. Like the pod policy, it changes rendered objects, and it runs before the policy, which
+therefore sees the final containers. `container_changes.tpl` does this inside Helm, and `change_manifest` does the same
+for placeholder charts.
+"""
+
+from __future__ import annotations
+
+import copy
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from importlib import resources
+from typing import Any
+
+from bevel_tui.platforms.common.pod_policy import POD_POLICY
+from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.shell import read_script
+from bevel_tui.records.steps import ReleaseStep
+
+CONTAINER_CHANGES = "container-changes"
+NO_DOWNLOADS = "no-downloads"
+
+#: Alpine with kubectl 1.35, bash, curl, jq and git, but without openssl, for amd64 and arm64 [dtzar/helm-kubectl: Dockerfile]
+TOOLS_IMAGE = "docker.io/dtzar/helm-kubectl:4.1.3"
+#: the repository of the image that the charts use for scripts with kubectl
+BEVEL_ALPINE = "ghcr.io/hyperledger/bevel-alpine"
+COPY_CONTAINER = "copy-programs"
+#: empty in the images of Alpine, Debian and Ubuntu, and at the beginning of their PATH
+PROGRAMS_FOLDER = "/usr/local/sbin"
+#: the only folder in which every user of every image can write
+TEMPORARY_FOLDER = "/tmp"  # noqa: S108 - in the container
+
+_KINDS = ("StatefulSet", "Deployment", "Job")
+_WORKLOAD = re.compile(rf"^kind: *(?:{'|'.join(_KINDS)})\s*$", re.MULTILINE)
+_TAG = re.compile(r":[^/]*$")
+_WORKING_VOLUME = "working-folder"
+_DOWNLOAD = re.compile(
+    r"^( +)(?:install_packages |apt-get |curl -LO .*/kubectl\b|chmod \S+ (?:\./)?kubectl\b|mv (?:\./)?kubectl ).*$",
+    re.MULTILINE,
+)
+
+
+@dataclass(frozen=True)
+class ContainerChange:
+    """What changes in a container or init container.
+
+    - `shell` replaces ``sh`` in its command.
+    - `env` replaces variables of the same names, including those from ConfigMaps.
+    - `folders` become empty volumes, in which any user can write.
+    - `programs` are copied from `TOOLS_IMAGE` into its PATH. Only one container of a pod can have them.
+    - `writes_to_working_folder`: its ``workingDir`` becomes an empty volume. Without one, it starts in /tmp.
+    - `is_removed`: it leaves the pod, together with the claims that no other container mounts.
+    """
+
+    image: str | None = None
+    shell: str | None = None
+    env: Mapping[str, str] = field(default_factory=dict)
+    folders: tuple[str, ...] = ()
+    programs: tuple[str, ...] = ()
+    writes_to_working_folder: bool = False
+    readiness: Object | None = None
+    is_removed: bool = False
+
+    @cached_property
+    def values(self) -> dict[str, Any]:
+        """The form that the template reads."""
+        mounts = [_mount_folder(folder) for folder in (*self.folders, *([PROGRAMS_FOLDER] if self.programs else []))]
+        values = {
+            "image": self.image,
+            "shell": self.shell,
+            "env": [{"name": name, "value": value} for name, value in self.env.items()],
+            "mounts": mounts,
+            "initContainer": _build_copy_container(self.programs) if self.programs else None,
+            "writesToWorkingFolder": self.writes_to_working_folder,
+            "readinessProbe": self.readiness,
+            "isRemoved": self.is_removed,
+        }
+        return {key: value for key, value in values.items() if value}
+
+
+#: for the containers of `BEVEL_ALPINE`, unless they need openssl
+WITH_TOOLS = ContainerChange(image=TOOLS_IMAGE, env={"HOME": TEMPORARY_FOLDER}, writes_to_working_folder=True)
+
+
+def _mount_folder(folder: str) -> dict[str, str]:
+    return {"name": f"folder{re.sub('[^a-z0-9]+', '-', folder.lower())[-50:]}", "mountPath": folder}
+
+
+def _build_copy_container(programs: tuple[str, ...]) -> Object:
+    return {
+        "name": COPY_CONTAINER,
+        "image": TOOLS_IMAGE,
+        "imagePullPolicy": "IfNotPresent",
+        "command": ["sh", "-c", read_script(__file__, "copy_programs.sh"), COPY_CONTAINER, "/programs", *programs],
+        "volumeMounts": [{**_mount_folder(PROGRAMS_FOLDER), "mountPath": "/programs"}],
+    }
+
+
+def change_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange]) -> ReleaseStep:
+    """Return the step with changes for the containers of its chart and subcharts.
+
+    A key is the repository of an image as the chart spells it, or the name of a container. A container gets the change
+    for its image, and then the one for its name.
+    """
+    if not changes:
+        return step
+    values = {key: change.values for key, change in changes.items()}
+    position = step.patches.index(POD_POLICY) if POD_POLICY in step.patches else len(step.patches)
+    return replace(
+        step,
+        values={**step.values, "global": {**step.values.get("global", {}), "containerChanges": values}},
+        patches=(*step.patches[:position], CONTAINER_CHANGES, *step.patches[position:]),
+    )
+
+
+def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
+    """Return an object of a placeholder chart as the patch would change it. `values` are those of its release."""
+    if manifest["kind"] not in _KINDS:
+        return manifest
+    changes = values.get("global", {}).get("containerChanges", {})
+    changed: MutableObject = copy.deepcopy(dict(manifest))
+    pod = changed["spec"]["template"]["spec"]
+    copy_containers, volume_names, mounted_names = [], [], set()
+    for list_name in ("initContainers", "containers"):
+        kept_containers = []
+        for container in pod.get(list_name) or ():
+            keys = (_TAG.sub("", container["image"]), container["name"])
+            own_changes = [copy.deepcopy(changes[key]) for key in keys if key in changes]
+            if any(change.get("isRemoved") for change in own_changes):
+                continue
+            for change in own_changes:
+                volume_names += _change_container(container, change)
+                copy_containers += [change["initContainer"]] if "initContainer" in change else []
+            mounted_names |= {mount["name"] for mount in container.get("volumeMounts") or ()}
+            kept_containers.append(container)
+        if pod.get(list_name):
+            pod[list_name] = kept_containers
+    if copy_containers:
+        pod["initContainers"] = [copy_containers[0], *(pod.get("initContainers") or ())]
+    if volume_names:
+        new_volumes = [{"name": name, "emptyDir": {}} for name in dict.fromkeys(volume_names)]
+        pod["volumes"] = [*(pod.get("volumes") or ()), *new_volumes]
+    if claims := changed["spec"].get("volumeClaimTemplates"):
+        changed["spec"]["volumeClaimTemplates"] = [
+            claim for claim in claims if claim["metadata"]["name"] in mounted_names
+        ]
+    return changed
+
+
+def _change_container(container: MutableObject, change: Object) -> list[str]:
+    """Change the container, and return the names of the volumes that it needs."""
+    container.update({key: change[key] for key in ("image", "readinessProbe") if key in change})
+    if "shell" in change and container.get("command", [""])[0] == "sh":
+        container["command"] = [change["shell"], *container["command"][1:]]
+    if "env" in change:
+        names = {variable["name"] for variable in change["env"]}
+        kept_variables = [variable for variable in container.get("env") or () if variable["name"] not in names]
+        container["env"] = [*kept_variables, *change["env"]]
+    mounts = change.get("mounts", [])
+    if change.get("writesToWorkingFolder"):
+        if container.get("workingDir"):
+            mounts = [*mounts, {"name": _WORKING_VOLUME, "mountPath": container["workingDir"]}]
+        else:
+            container["workingDir"] = TEMPORARY_FOLDER
+    if mounts:
+        container["volumeMounts"] = [*mounts, *(container.get("volumeMounts") or ())]
+    return [mount["name"] for mount in mounts]
+
+
+def add_container_changes(tree: Tree) -> Tree:
+    """Pass the output of every template with a workload through `container_changes.tpl`.
+
+    Unlike ``define``, a ``block`` may stand inside the definition that the pod policy makes of the template.
+    """
+    if any(text.startswith("{\n") for text in templates(tree).values()):
+        return tree  # a chart of bevel-tui, generated as JSON from the results of `change_manifest`
+    patched = dict(tree)
+    for path, text in templates(tree).items():
+        if _WORKLOAD.search(text):
+            name = f"bevel-tui.unchanged.{path}"
+            definition = f'{{{{- if false }}}}{{{{ block "{name}" . }}}}\n{text}\n{{{{ end }}}}{{{{ end }}}}'
+            call = f'{{{{ include "bevel-tui.containerChanges" (list . (include "{name}" .)) }}}}'
+            patched[path] = f"{definition}\n{call}\n".encode()
+    if patched == tree:
+        raise UnexpectedError("its templates do not contain a workload")
+    template = resources.files(__package__).joinpath("container_changes.tpl").read_bytes()
+    return {**patched, "templates/_container_changes.tpl": template}
+
+
+def remove_downloads(tree: Tree) -> Tree:
+    """Keep a chart's scripts from installing packages and downloading kubectl. Their containers must have the programs.
+
+    [fabric-catools/templates/job.yaml, indy-key-mgmt/templates/job.yaml, substrate-node/templates/statefulset.yaml]
+    """
+    patched = dict(tree)
+    for path, text in templates(tree).items():
+        patched[path] = _DOWNLOAD.sub(r"\1true", text).encode()
+    if patched == tree:
+        raise UnexpectedError("none of its scripts downloads a program")
+    return patched
+
+
+#: by the names in release steps
+PATCHES = {CONTAINER_CHANGES: add_container_changes, NO_DOWNLOADS: remove_downloads}
