@@ -176,7 +176,7 @@ def build_job(
         "containers": [
             {
                 "name": CONTAINER,
-                "image": network.probe.image,
+                "image": network.probe_image,
                 "imagePullPolicy": "IfNotPresent",
                 "command": ["/bin/sh", "-c", _WAIT],
                 "resources": {

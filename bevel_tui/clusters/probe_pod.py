@@ -103,7 +103,7 @@ async def run_probe(
     ref = ObjectRef("batch/v1", "Job", name, place.namespace)
     labels = network_labels(network.name)
     body = job(
-        name, place.namespace, labels, network.probe.image, questions,
+        name, place.namespace, labels, network.probe_image, questions,
         timeout=patience, pull_secret=place.pull_secret, placement=place.placement,
     )  # fmt: skip
     try:

@@ -35,6 +35,10 @@ class PlatformSettings(Model):
 
     type: str
 
+    def choose_probe_image(self, network: Network) -> str | None:
+        """The image that replaces the default of `Probe.image`. It has sh, curl, jq, openssl and tar."""
+        return None
+
 
 class Storage(Model):
     """Settings for the StorageClasses that Bevel's charts create. By default, they use the provider's provisioner (aws, gcp,
@@ -313,7 +317,7 @@ class Probe(Model):
     )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",
-        description="Image for the probe pod. It must contain sh, curl and openssl. Bevel's charts also use the default image.",
+        description="Image for the probe pod. It must contain sh, curl and openssl. Default: an image that the ledger's Jobs also use.",
     )
 
 
@@ -428,6 +432,13 @@ class Network(Model):
             for number, cluster in enumerate(data["clusters"], start=1)
         )
         return {**data, "clusters": clusters}
+
+    @property
+    def probe_image(self) -> str:
+        """The image of bevel-tui's own short-lived pods."""
+        if self.probe.image != Probe.model_fields["image"].default:
+            return self.probe.image
+        return self.platform.choose_probe_image(self) or self.probe.image
 
     @property
     def has_current_defaults(self) -> bool:

@@ -161,7 +161,7 @@ def _find_job_settings(network: Network, access: Access) -> tuple[str, dict[str,
     pod: dict[str, Any] = dict(place.placement or {}) if place else {}
     if place and place.pull_secret:
         pod["imagePullSecrets"] = [{"name": place.pull_secret}]
-    return network.probe.image, pod
+    return network.probe_image, pod
 
 
 async def _check_shown_certificate(network: Network, tls_secret: CertificateSecret) -> None:

@@ -113,7 +113,7 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
     remedy = (
         "Configure the cluster's DNS to resolve the domain, then run the same command again. To test name resolution, run: "
         f"{kubectl(access.context, step.namespace)} run dns-test --rm -i --restart=Never "
-        f"--image={ctx.network.probe.image} -- getent hosts {missing[0]}"
+        f"--image={ctx.network.probe_image} -- getent hosts {missing[0]}"
     )
     if failed:
         raise BevelError(Code.STEP_FAILED, text, remedy=remedy)

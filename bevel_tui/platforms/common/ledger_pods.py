@@ -85,7 +85,7 @@ def build_command(
         cluster=nodes[0].endpoint.cluster,
         namespace=service.rpartition(":")[0].partition(".")[2],
         role=role,
-        image=network.probe.image,
+        image=network.probe_image,
         script=FUNCTIONS + script,
         environment=environment,
         seconds=WATCH,

@@ -54,7 +54,7 @@ async def prove(network: Network, pods: Pods, patience: float) -> CheckResult:
                 cluster=cluster,
                 namespace=namespace,
                 role=ROLE,
-                image=network.probe.image,
+                image=network.probe_image,
                 script=read_script(__file__, "pod_transaction.sh"),
                 environment={**environment, "SENDER": sender if cluster == home else ""},
                 seconds=int(patience) + 30,

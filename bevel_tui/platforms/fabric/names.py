@@ -141,11 +141,8 @@ def _name_chaincode_release(
 
 
 def has_system_channel(network: Network) -> bool:
-    """Whether a Fabric network has a system channel: 2.2 has one, 2.5 has none.
-
-    The charts search for "2.5" in the version.
-    """
-    return isinstance(network.platform, Fabric) and "2.5" not in network.platform.version
+    """Whether a Fabric network has a system channel: 2.2 has one, later versions have none."""
+    return isinstance(network.platform, Fabric) and network.platform.version.startswith("2.2.")
 
 
 @compute_once

@@ -20,6 +20,10 @@ DIRECT_BLOCKS = "fabric-direct-blocks"
 CLI_STOP = "fabric-cli-stop"
 ONE_JOIN_JOB = "fabric-one-join-job"
 GOSSIP_ENDPOINT = "fabric-gossip-endpoint"
+COUCHDB_ANY_USER = "fabric-couchdb-any-user"
+IMAGE_SETTINGS = "fabric-image-settings"
+NO_GRPC_WEB = "fabric-no-grpc-web"
+SOURCE_PACKAGE = "fabric-source-package"
 
 # those in `exposure.closing_patches`
 CA_PASSWORDS = "fabric-ca-passwords"

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from pydantic import Field, model_validator
+from pydantic import Field, field_validator, model_validator
 
+from bevel_tui.platforms.fabric import images
 from bevel_tui.records.fields import Model, Name, SecretRef
-from bevel_tui.records.network import PlatformSettings
+from bevel_tui.records.network import Network, PlatformSettings
 
 ChannelName = Annotated[str, Field(max_length=11, pattern=r"^[a-z]([a-z0-9-]*[a-z0-9])?$")]
 #: a part of a URL in a script: without characters that have a meaning in shells or URLs
@@ -151,13 +152,32 @@ class Fabric(PlatformSettings):
     """Hyperledger Fabric."""
 
     type: Literal["fabric"]
-    version: Literal["2.2.2", "2.5.4"] = Field("2.5.4", description="Tag of Bevel's Fabric images.")
+    version: str = Field(
+        "2.5.4",
+        description=f"Version of the orderers and peers: {images.SUPPORTED_VERSIONS}. "
+        "Default: a new network gets the latest release of 2.5, and a running one keeps its version.",
+    )
+    state_database: Literal["couchdb", "leveldb"] = Field(
+        "couchdb",
+        description="The peers' database. `couchdb` lets chaincodes query JSON. `leveldb` is faster and needs no container. "
+        "A running network cannot change it.",
+    )
     channels: tuple[Channel, ...] = Field(
         (),
         description="Channels to create. Default: a single channel named `allchannel` that includes all organizations.",
         max_length=50,
     )
     chaincodes: tuple[Chaincode, ...] = Field((), description="Chaincodes to install.", max_length=50)
+
+    @field_validator("version")
+    @classmethod
+    def _check_version(cls, version: str) -> str:
+        if not images.is_supported(version):
+            raise ValueError(f"must be {images.SUPPORTED_VERSIONS}, for example {images.CURRENT_VERSION}")
+        return version
+
+    def choose_probe_image(self, network: Network) -> str | None:
+        return images.FABRIC_TOOLS_IMAGE if images.has_makers_tools(network) else None
 
 
 class FabricRoles(Model):

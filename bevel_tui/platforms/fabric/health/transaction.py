@@ -12,7 +12,7 @@ import json
 from collections.abc import Sequence
 
 from bevel_tui.platforms.common.pod_commands import PodCommand, Pods, nothing_sent
-from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE
+from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
@@ -64,7 +64,7 @@ def command(
         cluster=sender.cluster,
         namespace=namespace,
         role=ROLE,
-        image=f"{TOOLS_IMAGE}:{planned.platform.version}",
+        image=choose_tools_image(planned.network),
         script=read_script(__file__, "transaction.sh"),
         environment={
             "CORE_PEER_ADDRESS": f"peer0.{namespace}:7051",

@@ -7,6 +7,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Writing, format_lookup
 from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, fabric_roles, orderer_name
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
@@ -27,8 +28,12 @@ def write_network(writing: Writing) -> dict[str, Any]:
             continue
         if channel.creator not in channel.participants:
             writing.lose(("platform", "channels", i, "creator"), "is no participant")
+    if has_makers_nodes(network):
+        writing.lose(("platform", "version"), f"Bevel has no images for it; the file uses {chart_version(network)}")
+    if platform.state_database != "couchdb":
+        writing.lose(("platform", "state_database"), "Bevel's peers always use CouchDB")
     return {
-        "version": platform.version,
+        "version": chart_version(network),
         "consensus": {"name": "raft"},
         "orderers": [
             {

@@ -27,6 +27,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
+from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.patch_names import (
@@ -177,7 +178,7 @@ class Chaincodes(View):
     def common_values(self, organization: Organization, peer: str) -> dict[str, Any]:
         """The values that all Jobs at a peer have in common. Their steps share these trees, so nobody may change them."""
         if (organization.name, peer) not in self._common_values:
-            namespace, version = self.namespace(organization), self.platform.version
+            namespace, version = self.namespace(organization), chart_version(self.network)
             placed = shared_chart_values.placement_values(self.network)
             self._common_values[organization.name, peer] = {
                 "global": {"material": self.material(organization, peer), **({"placement": placed} if placed else {})},
@@ -279,7 +280,7 @@ class Chaincodes(View):
                 more.append({"secret": {"name": secret.name, "items": items}})
             needs += [step.id for step in before[:1]]
             build_settings = {
-                "builder": f"hyperledger/fabric-ccenv:{self.platform.version}",
+                "builder": f"hyperledger/fabric-ccenv:{chart_version(self.network)}",
                 "lang": chaincode.lang,
                 "maindirectory": chaincode.main_directory,
                 "repository": {
@@ -297,7 +298,7 @@ class Chaincodes(View):
 
     def server(self, organization: Organization, chaincode: Chaincode, release: NamedRelease) -> ReleaseStep:
         """The chaincode server. It gets the id of its package."""
-        version = self.platform.version
+        version = chart_version(self.network)
         image = chaincode.external.image if chaincode.external else None
         placed = shared_chart_values.placement_values(self.network)
         values = {
