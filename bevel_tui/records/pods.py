@@ -8,6 +8,7 @@ key by key, and all other values are replaced.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
@@ -16,6 +17,8 @@ from bevel_tui.records.fields import Model, Name, Text
 from bevel_tui.records.quantities import number, quantity
 
 Size = Literal["production", "small"]
+
+PUBLIC_REGISTRIES = frozenset({"docker.io", "index.docker.io", "ghcr.io", "quay.io", "gcr.io", "registry.k8s.io"})
 
 #: `job` is every pod that ends: hooks, Jobs, and the pods that bevel-tui starts for checks, backups and renewals
 Role = Literal[
@@ -176,8 +179,8 @@ class Pods(PodSettings):
     roles: dict[Role, RoleSettings] = Field({}, description="Settings for the pods of one role. They take precedence.")
     disruption_budget: bool | None = Field(
         None,
-        description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026` and the "
-        "size `production`.",
+        description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026`, unless "
+        "the cluster has only one node.",
     )
     network_policy: bool | None = Field(
         None,
@@ -188,6 +191,25 @@ class Pods(PodSettings):
         description="Namespaces whose pods the NetworkPolicy admits to the nodes' endpoints. Default: none behind a "
         "gateway, and all without one.",
     )
+
+
+def make_resources(requests: str, limits: str) -> Resources:
+    """Return the resources for two texts of the form ``500m 1Gi``."""
+    amounts = [Amounts(cpu=cpu, memory=memory) for cpu, memory in (requests.split(), limits.split())]
+    return Resources(requests=amounts[0], limits=amounts[1])
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PodDefaults:
+    """What the pods of a platform get without asking. Its charts' scripts must work as any user."""
+
+    #: of the main container
+    resources: Mapping[Role, Mapping[Size, Resources]]
+    database_resources: Mapping[Size, Resources]
+    #: the role whose nodes form the quorum, and the smallest number of them that tolerates the loss of one
+    quorum: tuple[Role, int]
+    #: prefixes of the names of workloads that only run as root
+    root_workloads: tuple[str, ...] = ()
 
 
 def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[str, Any]:
