@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
+from bevel_tui.platforms.besu.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 
@@ -18,6 +19,7 @@ PLATFORM = Platform(
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",
     namespace_suffix="bes",
+    pod_defaults=POD_DEFAULTS,
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
     only_in_volumes={"besu-node": {"tessera": "private payloads that no other participant has"}},

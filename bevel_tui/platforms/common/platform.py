@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import Past
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
     from bevel_tui.records.chart_files import Tree
+    from bevel_tui.records.pods import PodDefaults
     from bevel_tui.records.steps import Step
 
 
@@ -111,6 +112,8 @@ class Platform(PlatformNaming):
     requests: Mapping[str, Mapping[str, tuple[int, int]]] = field(default_factory=dict)
     """Chart -> part of a workload's name ("": any other) -> (millicores, bytes) that its pod requests, from the
     charts' values.yaml. Other charts request nothing."""
+    pod_defaults: PodDefaults | None = None
+    """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     fixed_size_charts: tuple[str, ...] = ()
     """Charts whose pods and volumes do not depend on their values. A plan's footprint renders each of them once."""
     profiles_as_yaml: bool = False

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
@@ -31,6 +32,7 @@ PLATFORM = Platform(
     roles_field="fabric",
     roles_description="The organization's nodes in a Fabric network.",
     namespace_suffix="net",
+    pod_defaults=POD_DEFAULTS,
     gateway="haproxy",
     gateway_reason="Bevel's charts for Hyperledger Fabric support only HAProxy, which passes TLS through to the nodes; "
     "use haproxy, or use none for a single cluster",
