@@ -14,6 +14,8 @@ Kind = Literal["found", "move", "never", "risk"]
 
 #: the name that the user passes to allow a new ledger
 GENESIS = "genesis"
+#: the beginning of the names that overrule a rule about one contract
+CONTRACT = "contract/"
 
 
 @dataclass(frozen=True, slots=True)

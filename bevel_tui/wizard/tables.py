@@ -88,6 +88,8 @@ def list_fields(root: YamlPath) -> tuple[Field, ...]:
 def _walk_fields(path: YamlPath, section: str) -> Iterator[Field]:
     for key in schema.at(path)[0].get("properties", {}):
         declared = field((*path, key), advanced=key not in _MAIN_FIELDS)
+        if schema.at((*declared.path, 0, "name")):
+            continue  # a table within a row: only the preset's file has it
         if declared.kind == "map" and schema.at(declared.path)[0].get("properties"):
             yield from _walk_fields(declared.path, key.capitalize())
         else:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Literal
 
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.destructive_change import CONTRACT, GENESIS
 from bevel_tui.records.errors import BevelError, Code
 
 Kind = Literal["set-field", "rename-cluster", "use-data", "delete-data", "remove-shared", "restore"]
@@ -140,6 +140,17 @@ TABLE: tuple[Row, ...] = (
             WayOut(Cost.DATA, "If the ledger knows the present keys, add: {flags}"),
         ),
         "The keys of {organization} belong to another ledger.",
+    ),
+    Row(
+        "set-field",
+        lambda change: change.permission.startswith(CONTRACT),
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Correct the preset. The network keeps running unchanged."),
+            WayOut(Cost.NOTHING, "If the ledger has never committed the previous definition, add {flags}."),
+        ),
+        "The ledger would not accept this change of a contract.",
     ),
     Row("set-field", lambda change: True, "refuse", "{subject}", _CONSENT),
     Row(
