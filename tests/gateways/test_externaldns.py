@@ -88,7 +88,7 @@ def test_no_flag_is_given_twice() -> None:
 
 
 def test_the_sketch_is_the_charts(tmp_path: Any) -> None:
-    """Against the real chart, of which `external_dns.binary` keeps a copy."""
+    """Against the real chart, if `external_dns.binary` finds it."""
     folder = binary.chart()
     if folder is None:
         pytest.skip(f"the chart external-dns 1.21.1 is not at hand: {binary.HOW}")

@@ -6,13 +6,10 @@ without Go. `.ci/run` builds, by `python -m` of the module of each program.
 
 from __future__ import annotations
 
-import fcntl
-import json
 import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 
@@ -20,16 +17,6 @@ def cached(folder: str, program: str) -> Path:
     """Where a program belongs, in a folder that names all that it is built from."""
     cache = os.environ.get("BEVEL_TUI_TEST_CACHE") or os.environ.get("XDG_CACHE_HOME") or str(Path.home() / ".cache")
     return Path(cache) / "bevel-tui-tests" / folder / program
-
-
-def once(path: Path, make: Callable[[], None]) -> Path:
-    """The program at `path`, made unless it is there; safe when several processes ask at once. Raises what `make` does."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    with (path.parent / "lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not path.exists():
-            make()
-    return path
 
 
 def build(source: Path, target: Path) -> None:
@@ -49,21 +36,6 @@ def build(source: Path, target: Path) -> None:
     ]
     subprocess.run(command, cwd=source, check=True, env={**os.environ, "CGO_ENABLED": "0"})
     part.replace(target)
-
-
-def source(module: str, version: str) -> Path:
-    """A released module's source, read-only, as Go keeps it. Raises CalledProcessError."""
-    command = ["go", "mod", "download", "-json", f"{module}@{version}"]
-    told = subprocess.run(command, check=True, capture_output=True, text=True)
-    return Path(json.loads(told.stdout)["Dir"])
-
-
-def copy(found: Path, target: Path) -> Path:
-    """A copy that may be written to, without tests."""
-    shutil.copytree(found, target, ignore=shutil.ignore_patterns("*_test.go"))
-    for entry in (target, *target.rglob("*")):
-        entry.chmod(entry.stat().st_mode | 0o200)
-    return target
 
 
 def needs_go(skipped: str) -> None:

@@ -52,7 +52,7 @@ ns1 IN A 127.0.0.1
 def program() -> Path:
     found = binary.find()
     if found is None:
-        pytest.skip(f"external-dns is not built: {binary.HOW}")
+        pytest.skip(f"external-dns is missing: {binary.HOW}")
     return found
 
 
