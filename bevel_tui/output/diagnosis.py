@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
+from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.findings import Diagnosis, Finding
 
@@ -16,9 +16,15 @@ _SHOWN = 8
 
 
 def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]]) -> str:
-    """A document with the clusters that were read and all findings."""
+    """A document with the clusters that were read and all findings. `summary` is the cause in one short sentence."""
     findings = [
-        {"id": finding.id, "doc": finding.anchor, **finding.model_dump(mode="json")} for finding in diagnosis.findings
+        {
+            "id": finding.id,
+            "doc": finding.anchor,
+            "summary": get_short_cause(finding),
+            **finding.model_dump(mode="json"),
+        }
+        for finding in diagnosis.findings
     ]
     roots = [finding.id for finding in diagnosis.roots]
     return json.dumps({"clusters": clusters, "roots": roots, "findings": findings}, indent=1, ensure_ascii=False)
@@ -59,7 +65,7 @@ def _print_cause(paper: Paper, number: int, finding: Finding) -> None:
         (finding.code, "bold"),
         f"  {place(finding)}",
     )
-    for sentence in (get_short_cause(finding), *finding.facts.details):
+    for sentence in split_cause(finding):
         paper.line(f"   {sentence}")
     does = _DOES.get(finding.effect or "reads", "")
     paper.line(f"   remedy{does}: {finding.remedy}")

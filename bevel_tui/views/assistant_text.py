@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.object_masking import mask_embedded
 from bevel_tui.records.redaction import Redaction
@@ -71,18 +72,20 @@ def describe_findings(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[str]
     for finding in diagnosis.findings:  # each root cause stands before its consequences
         place = "/".join(filter(None, (finding.cluster, finding.namespace, finding.kind, finding.name)))
         if finding.caused_by is None:
-            yield f"{finding.severity} {finding.code} {place}: {finding.cause}"
+            sentence, *details = split_cause(finding)
+            yield f"{finding.severity} {finding.code} {place}: {sentence}"
+            yield from (f"  detail: {detail}" for detail in details)
             yield f"  remedy: {finding.remedy}"
             if finding.command:
                 yield f"  command ({finding.effect or 'effect unknown'}): {finding.command}"
-            yield from (f"  evidence: {line}" for line in finding.evidence)
+            yield from (f"  evidence: {line}" for line in list_new_evidence(finding))
             continue
         root = finding.caused_by
         while (cause := causes.get(root)) is not None:
             root = cause
         counts[root] = counts.get(root, 0) + 1
         if counts[root] <= _CONSEQUENCES:
-            yield f"  consequence {finding.code} {place}: {finding.cause}"
+            yield f"  consequence {finding.code} {place}: {get_short_cause(finding)}"
         elif counts[root] == _CONSEQUENCES + 1:
             yield "  (further consequences are left out)"
 

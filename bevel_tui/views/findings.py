@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.run_panels import command, wrap
 from bevel_tui.views.state_labels import Line, Span, glyph, style, word
@@ -15,12 +16,12 @@ def finding_lines(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
     severity = finding.severity
     sign: Span = ("✓ resolved ", style("ok")) if resolved else (f"{glyph(severity)} {word(severity)} ", style(severity))
     lines = wrap(canvas, sign, (f"{finding.kind} {finding.name}", "bold"), (f"  {place}  [{finding.code}]", "dim"))
-    lines += _titled_lines(canvas, "Cause", finding.cause)
+    lines += _titled_lines(canvas, "Cause", *split_cause(finding))
     lines += _titled_lines(canvas, "Remedy", finding.remedy)
     if finding.command:
         lines += command(canvas, finding.command)
-    if finding.evidence:
-        lines += _titled_lines(canvas, "Evidence", *finding.evidence, kind="dim")
+    if evidence := list_new_evidence(finding):
+        lines += _titled_lines(canvas, "Evidence", *evidence, kind="dim")
     chain = diagnosis.chain(finding)[1:]
     if chain:
         lines += _titled_lines(canvas, "Caused by", *map(short, chain))
@@ -42,4 +43,4 @@ def _titled_lines(canvas: Canvas, title: str, *paragraphs: str, kind: str = "") 
 
 def short(finding: Finding) -> str:
     """A finding in one sentence."""
-    return f"{finding.code} {finding.kind} {finding.name} in {finding.namespace or finding.cluster}: {finding.cause}"
+    return f"{finding.code} {finding.kind} {finding.name} in {finding.namespace or finding.cluster}: {get_short_cause(finding)}"

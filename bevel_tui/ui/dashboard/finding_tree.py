@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from rich.text import Text
 
+from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.widgets.outline import Branch, Outline
 from bevel_tui.views.state_labels import clean, glyph, style, word
@@ -39,7 +40,7 @@ def finding_label(finding: Finding, below: int = 0) -> Text:
         (f"{finding.code} ", "bold"),
         (more.strip() + " " if more else "", "dim"),
         (clean(f"{place}  "), "dim"),
-        clean(finding.cause),
+        clean(get_short_cause(finding)),
         (clean(f"  {finding.kind} {finding.name} in {finding.cluster}"), "dim"),
         no_wrap=True,
         overflow="ellipsis",
