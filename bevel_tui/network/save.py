@@ -43,13 +43,19 @@ def _represent_text(dumper: _Dumper, value: str) -> yaml.ScalarNode:
 _Dumper.add_representer(str, _represent_text)
 
 
-def dump(network: Network, *, schema: str | None = None) -> str:
-    """The text of a preset. `schema` is the path or URL of an existing schema for the first line, which editors read."""
+def to_tree(network: Network) -> dict[str, Any]:
+    """A preset as plain data, without the values that can be omitted."""
     tree = network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
     if network.defaults != BEVEL_DEFAULTS:
         # a new network would get other values for these if they were omitted
         stated = network.platform.model_fields_set & platform(network.platform.type).new_settings(network).keys()
         tree["platform"] |= network.platform.model_dump(mode="json", by_alias=True, include=stated)
+    return tree
+
+
+def dump(network: Network, *, schema: str | None = None) -> str:
+    """The text of a preset. `schema` is the path or URL of an existing schema for the first line, which editors read."""
+    tree = to_tree(network)
     body = yaml.dump(
         {name: tree[name] for name in _list_fields(network) if name in tree},
         Dumper=_Dumper,

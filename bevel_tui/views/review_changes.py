@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from bevel_tui import api
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -86,6 +87,8 @@ def draw_comparison(comparison: Comparison, canvas: Canvas, *, brief: bool = Fal
 
 def list_preset_changes(before: Network, after: Network) -> list[Row]:
     """The settings that differ. Entries of lists are recognized by their names."""
+    before = resolve_defaults(before)
+    after = resolve_defaults(after, before)  # what a preset omits stays as it is
     return list(_compare_sections(_spell_out(before), _spell_out(after), (), "", after.platform.type))
 
 

@@ -14,6 +14,7 @@ from typing import Any
 
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import API_VERSION, Network
+from bevel_tui.network.save import to_tree
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.address_names import AUTO
 from bevel_tui.records.preset_problem import Problem, YamlPath, error
@@ -74,6 +75,8 @@ class Draft:
         self._parked: dict[str, dict[str, Any]] = {}
         self._facts: dict[str, SurveyRow] = {}
         self._judged: Judgement | None = None
+        #: False if the answers came from a preset. Its network may be running, and then keeps what the preset omits
+        self.is_new = True
         #: whether the answers came from a preset with the section `exposure`, which stays also without a gateway
         self._has_exposure = False
         #: cluster and its organizations, while another cluster has the same name
@@ -83,7 +86,8 @@ class Draft:
     def of(cls, network: Network) -> Draft:
         """The answers that lead to a Network. None of them is a proposal."""
         draft = cls()
-        tree = network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+        tree = to_tree(network)
+        draft.is_new = False
         draft._platform = network.platform.type
         draft._settings[network.platform.type] = {k: v for k, v in tree.pop("platform").items() if k != "type"}
         for name in ("apiVersion", "kind"):
@@ -284,6 +288,10 @@ class Draft:
         for key, entries in platform.items():
             if isinstance(entries, list) and all(isinstance(entry, dict) for entry in entries):
                 platform[key] = [self._entry(("platform", key, i), entry) for i, entry in enumerate(entries) if entry]
+        if self.is_new:  # with these, an export of the preset is the same network
+            preset["defaults"] = self.get(("defaults",))
+            platform |= {key: self.get(("platform", key)) for key in proposals.new_settings(self)}
+            tree["pods"] = {"size": self.get(("pods", "size")), **tree.get("pods", {})}
         preset["platform"] = _without_empty(platform)
         gateway = {"type": self.gateway, "p2p_ports": self.get(("gateway", "p2p_ports")), **tree.pop("gateway")}
         if self.gateway != "ambassador":
@@ -308,7 +316,8 @@ class Draft:
             tree.setdefault("monitoring", {})
         preset["charts"] = self._charts(tree.pop("charts", {}))
         preset["exposure"] = self._exposure(tree.pop("exposure", {}))
-        for section in ("charts", "dns", "exposure"):
+        preset["pods"] = _without_empty(tree.pop("pods", {}))
+        for section in ("charts", "dns", "exposure", "pods"):
             if not preset[section]:
                 del preset[section]
         return {**preset, **tree}

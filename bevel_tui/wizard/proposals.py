@@ -13,6 +13,7 @@ from typing import Any, Protocol
 
 from bevel_tui.platforms import registry
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.network import BEVEL_DEFAULTS, Network
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.survey import SurveyRow
 
@@ -34,12 +35,16 @@ PROVIDERS: Mapping[str, str] = {
 }
 
 
+_ON_LAPTOPS = ("kind", "minikube", "k3s")
+
 #: names for simulated clusters, which have numbers
 _SIMULATED_CLUSTERS = ("east", "west", "north", "south")
 
 
 class Answers(Protocol):
     """The answers that proposals depend on."""
+
+    is_new: bool
 
     @property
     def platform(self) -> str:
@@ -148,6 +153,15 @@ def proposal(draft: Answers, path: YamlPath) -> Any:
     match path:
         case ("platform", "type"):
             return draft.platform
+        case ("defaults",):
+            return registry.platform(draft.platform).new_defaults(_sketch_network(draft))
+        case ("platform", str(key)) if draft.said(("defaults",)) != BEVEL_DEFAULTS:
+            return new_settings(draft).get(key)
+        case ("pods", "size") if draft.is_new:
+            rows = [draft.facts(i) for i in range(len(draft.clusters))]
+            return (
+                "small" if any(row and (row.simulated or row.provider in _ON_LAPTOPS) for row in rows) else "production"
+            )
         case ("gateway", "type"):
             return draft.gateway
         case ("gateway", "p2p_ports"):
@@ -170,6 +184,19 @@ def proposal(draft: Answers, path: YamlPath) -> Any:
         case ("platform", "channels", 0, "name"):
             return "allchannel"
     return None
+
+
+def new_settings(draft: Answers) -> Mapping[str, Any]:
+    """The settings that a new network of the chosen platform gets, such as its version."""
+    return registry.platform(draft.platform).new_settings(_sketch_network(draft))
+
+
+def _sketch_network(draft: Answers) -> Network:
+    """A Network with only the platform's plain settings, which the version of a new network depends on."""
+    model = registry.platform(draft.platform).settings
+    answers = {key: answer for key in model.model_fields if isinstance(answer := draft.said(("platform", key)), str)}
+    settings = model.model_construct(None, **{**answers, "type": draft.platform})
+    return Network.model_construct(platform=settings, organizations=(), clusters=())
 
 
 def _propose_for_cluster(draft: Answers, index: int, key: str) -> Any:

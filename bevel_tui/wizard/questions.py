@@ -243,15 +243,11 @@ def services(draft: Draft) -> tuple[Group, ...]:
         keys += [field(("vault", key)) for key in ("address", "token")]
         keys += [field(("vault", key), advanced=True) for key in ("secret_engine", "ca")]
     images = [
-        _new_switch(
-            "images",
-            "Registry",
-            "public: the images' public registries; private: your own registry, with credentials",
-        )
+        field(("pods", "mirror"), advanced=True),
+        _new_switch("images", "Login", "public: the registry needs no login; private: pods log in with a pull secret"),
     ]
     if draft.get((SWITCH, "images")) == "private":
-        images += [field(("registry", key)) for key in ("server", "username", "password")]
-        images.append(field(("registry", "pull_secret"), advanced=True))
+        images += [field(("registry", key)) for key in ("pull_secret", "server", "username", "password")]
     charts: list[Field] = []
     sources = "path: a folder on this machine; repository: a Helm repository; oci: an OCI registry"
     for switch, key, label, explanation in (
@@ -286,6 +282,7 @@ def services(draft: Draft) -> tuple[Group, ...]:
             source = field(("charts", key, chosen))
             charts.append(replace(source, label=f"{label}: {source.label}"))
     groups += [
+        Group("Pods", (field(("pods", "size")),)),
         Group("Keys", tuple(keys)),
         Group("Images", tuple(images)),
         *_monitoring(draft),
@@ -336,7 +333,7 @@ SECTIONS: tuple[Section, ...] = (
     Section(
         "services",
         "Services",
-        "Set up DNS records, keys, images, monitoring and charts.",
+        "Set up DNS records, sizes, keys, images, monitoring and charts.",
         services,
         ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods"),
     ),
@@ -353,7 +350,8 @@ def unasked(draft: Draft) -> tuple[str, ...]:
         ".".join(str(part) for part in path if not isinstance(part, int))
         for path in _unasked_paths(draft.document(), (), asked_paths)
         # the wizard asks for gateway and DNS only where they matter
-        if path[0] not in ("apiVersion", "kind", "gateway", "dns") and path[-1] not in ("context", "kubeconfig")
+        if path[0] not in ("apiVersion", "kind", "defaults", "gateway", "dns")
+        and path[-1] not in ("context", "kubeconfig")
     )
     return tuple(dict.fromkeys(unasked_parts))
 

@@ -83,7 +83,7 @@ async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> N
     async with running(app, (80, 24)) as pilot:
         app.push_screen(screen_of("services", setup))
         await settle(pilot)
-        await one_by_one(pilot, ("down", "down", "down", "down", "up", "right"))
+        await one_by_one(pilot, ("down", "down", "down", "down", "down", "up", "right"))
         assert setup.draft.get(("~", "monitoring")) == "prometheus"
         assert setup.draft.get(("dns", "mode")) is None
 

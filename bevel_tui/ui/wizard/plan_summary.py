@@ -33,6 +33,8 @@ if TYPE_CHECKING:
     from bevel_tui.plan.graph import Plan
     from bevel_tui.records.survey import SurveyRow
 
+_SMALLER = "; the size is chosen in the step Services"
+
 
 def plan_graph(plan: Plan, width: int) -> Content:
     """The stages of each cluster from top to bottom. Steps of the critical path are marked. `width` is in cells."""
@@ -148,9 +150,9 @@ def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
     if row.missing_rights:
         yield f"missing permissions: {'; '.join(row.missing_rights[:3])}"
     if row.cpu is not None and footprint.millicores > 1000 * row.cpu:
-        yield f"the pods request {footprint.millicores / 1000:g} cores, but the nodes have only {row.cpu:g}"
+        yield f"the pods request {footprint.millicores / 1000:g} cores, but the nodes have only {row.cpu:g}{_SMALLER}"
     if row.memory is not None and footprint.memory > row.memory:
-        yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the nodes have only {row.memory / 2**30:.1f} GiB"
+        yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the nodes have only {row.memory / 2**30:.1f} GiB{_SMALLER}"
     if row.ready_nodes is not None and footprint.pods + footprint.jobs > 110 * row.ready_nodes:
         yield f"{footprint.pods} pods exceed the usual limit of 110 pods on each of the {row.ready_nodes} nodes"
 
