@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import errno
+from dataclasses import replace
 
 from bevel_tui.clusters.observe import CachedCluster
 from bevel_tui.deploy.compare.step_actions import decide_steps
@@ -92,9 +93,17 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
         ctx.effects.changed.add(step.id)
         if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
             ctx.effects.created.add(step.id)
+    if result.outcome == "unchanged" and isinstance(step, AddressStep | DnsStep) and _is_gateway_new(ctx, step):
+        result = replace(result, outcome="ok")
     if step.managed and result.outcome in DONE:
         _report_ready_handoffs(ctx, step)
     return result
+
+
+def _is_gateway_new(ctx: RunContext, step: AddressStep | DnsStep) -> bool:
+    """Whether this run has installed the gateway, so that its address and names are new although nothing had to wait."""
+    address_step = step if isinstance(step, AddressStep) else ctx.progress.steps.get(step.address_step)
+    return address_step is not None and not ctx.effects.created.isdisjoint(address_step.needs)
 
 
 def _context_of(ctx: RunContext, step: Step) -> str:

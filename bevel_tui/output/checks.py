@@ -127,6 +127,8 @@ def _similarity_key(result: CheckResult) -> tuple[object, ...]:
     kind = (result.status, result.id, result.cluster)
     if result.status in ("ok", "skipped"):
         return kind
+    if result.status == "warning" and result.code:  # each target has other evidence, such as its certificate
+        return (*kind, result.code, result.remedy)
     return (*kind, result.code, result.evidence, result.remedy, result.command)
 
 

@@ -62,6 +62,7 @@ class Lines(Renderer):
         self._spoken = 0.0
         self._waiting_said: dict[str, tuple[float, tuple[str, ...]]] = {}
         self._findings_said: set[tuple[str | None, str, str]] = set()
+        self._warnings_said: set[tuple[str, str, str | None]] = set()
         self._records_said: dict[tuple[str, str], object] = {}
         self._servers_said: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
         self._say: dict[type, Callable[..., None]] = {
@@ -233,9 +234,12 @@ class Lines(Renderer):
 
     def _check(self, event: CheckDone) -> None:
         result = event.result
-        if result.status in ("failed", "warning"):
-            text = f"check {result.id}: {about(result)}"
-            self._line(event.time, result.cluster, self._state(result.status), text)
+        if result.status == "warning":  # the summary has the remedy and the other targets
+            if (result.cluster, result.id, result.code) not in self._warnings_said:
+                self._warnings_said.add((result.cluster, result.id, result.code))
+                self._line(event.time, result.cluster, self._state("warning"), f"check {result.id}: {about(result)}")
+        elif result.status == "failed":
+            self._line(event.time, result.cluster, self._state("failed"), f"check {result.id}: {about(result)}")
             if result.remedy:
                 self._more(f"remedy: {result.remedy}")
             for fact in result.evidence:

@@ -302,6 +302,8 @@ class EndpointSummary(BaseModel):
     organization: str
     url: str
     exposed: bool = True
+    #: clients need the token and the CA certificate that `bevel-tui connect` writes
+    needs_token: bool = False
 
 
 class RunFinished(Event):

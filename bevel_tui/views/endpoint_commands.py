@@ -34,10 +34,19 @@ def find_loopbacks(
 
 def call(endpoint: EndpointSummary, platform: str, loopbacks: Mapping[str, str] | None = None) -> str:
     """A command that shows whether the endpoint answers. It needs only common tools. `loopbacks` as from `find_loopbacks`."""
+    command = _call_without_token(endpoint, platform, (loopbacks or {}).get(endpoint.url))
+    if not endpoint.needs_token:
+        return command
+    # curl reads the header from a pipe, because other users of the machine can see arguments
+    files = f"{endpoint.organization}-rpc"
+    header = f"sed 's/^/Authorization: Bearer /' {files}.token"
+    return f": in the folder of bevel-tui connect; {header} | {command} -H @- --cacert {files}.pem"
+
+
+def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str | None) -> str:
     from bevel_tui.platforms.registry import PLATFORMS  # imported here because its models load slowly
 
     scheme, host, port = _split_address(endpoint.url)
-    loopback = (loopbacks or {}).get(endpoint.url)
     target = loopback or f"{host}:{port}"
     if scheme in ("grpcs", "tls", "ssl"):
         return f"openssl s_client -connect {target} -servername {host} </dev/null"

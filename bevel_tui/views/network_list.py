@@ -6,14 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.certificate_list import expiry
+from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.ledger import LedgerBlock
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.certificates import remaining
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.drawing import Drawing
-from bevel_tui.views.ledger_explorer import describe_row, fold_blocks
+from bevel_tui.views.ledger_explorer import LedgerView, describe_row, fold_blocks
 from bevel_tui.views.network_drawings import describe_snapshot, list_running_nodes
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
@@ -58,7 +58,7 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
     problems = [
         finding for finding in diagnosis.roots if finding.severity != "info" and finding.cluster in facts.clusters
     ]
-    attention = problems[0].cause if problems else next((row.note for row in rows.clusters if row.note), "")
+    attention = get_short_cause(problems[0]) if problems else next((row.note for row in rows.clusters if row.note), "")
     certificates = expiry(snapshot).certificates if problems and problems[0].code in RENEWABLE else ()
     if certificates:
         attention = f"certificates: {remaining(certificates[0].left)}"
@@ -90,13 +90,22 @@ def draw_nodes(snapshot: Snapshot, rows: Overview, diagnosis: Diagnosis, canvas:
     return _align(table, canvas) if len(table) > 1 else []
 
 
-def draw_blocks(blocks: Sequence[LedgerBlock], canvas: Canvas) -> list[Line]:
-    """A table of the latest blocks, with the empty ones folded."""
+def draw_blocks(ledger: LedgerView, canvas: Canvas) -> list[Line]:
+    """A table of the latest blocks, with the empty ones folded. If only heights are known, it has the latest numbers."""
+    blocks = ledger.blocks
     table: list[list[Span]] = [[(title, "dim") for title in ("Time", "Block", "Content")]]
     for row in fold_blocks(reversed(blocks))[: max(1, canvas.height - 1)]:
         time, numbers, _, content = describe_row(row)
         table.append([(time, "dim"), (numbers, ""), (content, "green" if row[0].transactions else "dim")])
-    return _align(table, canvas) if blocks else []
+    if not blocks:
+        table = [[(title, "dim") for title in ("Channel", "Block", "Content")]]
+        latest: dict[str, int] = {}
+        for node in ledger.heights.values():
+            if node.height is not None:
+                latest[node.channel] = max(node.height, latest.get(node.channel, 0))
+        for channel, number in sorted(latest.items()):
+            table.append([(channel, ""), (str(number), ""), ("b reads it with a pod", "dim")])
+    return _align(table, canvas) if len(table) > 1 else []
 
 
 def _align(table: Sequence[Sequence[Span]], canvas: Canvas) -> list[Line]:

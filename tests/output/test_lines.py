@@ -12,6 +12,7 @@ import pytest
 from bevel_tui.output.lines import Lines
 from bevel_tui.output.summary import write
 from bevel_tui.output.text_stream import Paper
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import (
     CheckDone,
     DnsRecord,
@@ -243,3 +244,16 @@ def test_closed_pipe_ends_the_output_but_not_the_run():
         paper.line("one")
         paper.line("two")
         assert paper.closed
+
+
+def test_warnings_of_one_kind_are_printed_once():
+    results = [
+        CheckResult(id="tls-handshake", cluster="east", target=f"peer{number}", status="warning", code="tls-expires-soon",
+                    summary="expires in 9 days", evidence=(f"subject peer{number}",))
+        for number in range(10)
+    ]  # fmt: skip
+    events = [CheckDone(result=result) for result in results]
+    assert len(said(events).splitlines()) == 1
+    out = io.StringIO()
+    write(Paper(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]))
+    assert out.getvalue().count("subject peer") == 1 and "and 9 more" in out.getvalue()

@@ -13,10 +13,14 @@ from textual.widgets import Input
 from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.cli.setup import build_wizard
+from bevel_tui.clusters.state.recorded_state import read_past
+from bevel_tui.kube.client import KubeClient
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
+from tests.platforms.ethereum.networks import as_open
 from tests.ui.snapshot import keep_picture, picture, running
 from tests.ui.test_steering import Person
 
@@ -198,3 +202,50 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             await ann.sees("bevel-tui close --preset")
             await ann.presses("c")
             assert (await ann.waits_for_run(1)).deployment.options.close
+
+
+async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    network = api.load(str(Path(__file__).parents[1] / "faults" / "small.yaml"))
+    contexts, domains = [ClusterSpec(c.context) for c in network.clusters], [str(c.domain) for c in network.clusters]
+    async with serve(contexts, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as clusters:
+        kubeconfig = str(clusters.kubeconfig)
+        options = api.RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
+        events = [event async for event in api.deploy(as_open(network), options)]
+        finished = [event for event in events if event.type == "step-finished" and event.kind in ("address", "dns")]
+        assert {event.outcome for event in finished} == {"ok"}
+
+        app, _ = build_wizard(kubeconfig, None, SPEED)
+        async with running(app, (80, 24)) as pilot, await KubeClient.connect("bevel-west", kubeconfig) as west:
+            ann = Operator(app, pilot)
+            await ann.sees("Your networks", network.name)
+            app.screen._adopt_network()
+            await ann.looks("nothing-to-adopt", "Nothing to adopt")
+            await ann.presses("b")
+
+            await ann.goes_to_network(network.name)
+            await ann.steps("C", "c")
+            await ann.waits_for_run(1)
+            past = await read_past(network, options)
+            assert all(past.is_closed(organization) for organization in network.organizations)
+
+            await ann.goes_to_network(network.name)
+            await ann.steps("B", "enter", "enter", "w")
+            await ann.waits_for_task()
+            for other in tmp_path.glob("*-backup/*alpha*"):
+                other.unlink()
+            keys = ObjectRef("v1", "Secret", "besu-node-member-beta-1-keys", "beta-bes")
+            lost = await west.get(keys)
+            await west.delete(ObjectRef("v1", "Namespace", "beta-bes"))
+            while await west.get(ObjectRef("v1", "Namespace", "beta-bes")):
+                await asyncio.sleep(0.2)
+
+            await ann.goes_to_network(network.name)
+            await ann.steps("U", "enter", "enter", "enter", "enter")
+            await ann.waits_for_task()
+            await ann.presses("escape")
+            await ann.looks("restored", "installs")
+            await ann.steps("ctrl+n", "d")
+            await ann.waits_for_run(2)
+            restored = await west.get(keys)
+            assert restored["data"] == lost["data"] and restored["metadata"]["uid"] != lost["metadata"]["uid"]

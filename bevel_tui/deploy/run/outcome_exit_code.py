@@ -119,6 +119,7 @@ def list_endpoints(steps: Iterable[Step], hosts: Mapping[str, str]) -> tuple[End
             organization=endpoint.organization,
             url=replace(endpoint, host=hosts.get(endpoint.id, endpoint.host)).url,
             exposed=endpoint.exposed,
+            needs_token=endpoint.token is not None,
         )
         for step in steps
         if isinstance(step, ReleaseStep)

@@ -253,8 +253,8 @@ class DashboardScreen(SourceScreen):
         nodes, blocks = self.query_one("#nodes", Lines), self.query_one("#blocks", Lines)
         if snapshot is not None and overview is not None:
             nodes.show(draw_nodes(snapshot, overview, self.source.diagnosis, Canvas(nodes.room)))
-        blocks.display = bool(self._ledger.blocks)
-        blocks.show(draw_blocks(self._ledger.blocks, Canvas(blocks.room, blocks.content_region.height)))
+        blocks.display = bool(self._ledger.blocks or self._ledger.heights)
+        blocks.show(draw_blocks(self._ledger, Canvas(blocks.room, blocks.content_region.height)))
 
     def _follow_blocks(self, overview: Overview) -> None:
         """Read the blocks of the selected network while no problem needs the room."""
@@ -271,7 +271,8 @@ class DashboardScreen(SourceScreen):
         with suppress(BevelError):  # some ledgers can only be read by a pod, which the key b starts
             async with aclosing(following) as entries:
                 async for entry in entries:
-                    if isinstance(self._ledger.apply(entry), LedgerBlock) and self.is_current:
+                    is_block = isinstance(self._ledger.apply(entry), LedgerBlock)
+                    if (is_block or not self._ledger.blocks) and self.is_current:
                         self._show_nodes()
 
     def _show_checks(self, snapshot: Snapshot) -> None:

@@ -38,6 +38,10 @@ if TYPE_CHECKING:
     from bevel_tui.ui.widgets.network_map import NetworkMap
     from bevel_tui.views.network_list import NetworkSummary
 
+_ADOPTION = (
+    "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
+    "context for its cluster. The start screen lists the networks of bevel-tui."
+)
 _WELCOME = "Set up a blockchain network across your Kubernetes clusters, and test that every node can be reached."
 
 
@@ -393,11 +397,18 @@ class StartScreen(BaseScreen):
     async def _find_running(self) -> None:
         """Find the networks that others deployed, and open the preset of one."""
         from bevel_tui import api
+        from bevel_tui.adopt.releases_to_networks import NoNetworkError
+        from bevel_tui.ui.widgets.dialog import Answer, Dialog
 
         try:
             networks = await api.running_networks(kubeconfig=self.setup.kubeconfig)
             if len(networks) == 1:
                 await self._describe_running(networks[0])
+        except NoNetworkError as error:
+            self.app.push_screen(
+                Dialog("Nothing to adopt", f"{error.message}\n\n{_ADOPTION}", (Answer("ok", "Back", "b"),))
+            )
+            return
         except BevelError as error:
             self.complain(error)
             return

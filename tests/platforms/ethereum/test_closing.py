@@ -6,13 +6,16 @@ import asyncio
 import json
 import ssl
 import stat
+import subprocess
 from pathlib import Path
 from typing import Any
 
 import aiohttp
 import pytest
 
+from bevel_tui import api
 from bevel_tui.plan.build import build
+from bevel_tui.views.endpoint_commands import call
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
 from tests.cli.operating import Operator, Run, applied, find_door
 from tests.cli.test_growth import kubeconfig, preset  # noqa: F401 - a fixture
@@ -96,6 +99,10 @@ def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str
     assert stat.S_IMODE((folder / node["tokenFile"]).stat().st_mode) == 0o600
     door = asyncio.run(find_door(kubeconfig, 443))
     assert [asyncio.run(ask_height(door, folder / node["caFile"], text)) for text in (token, "other")] == [200, 401]
+    endpoint = next(one for one in api.endpoints(api.load(str(operator.path))) if one.url == node["rpc"])
+    shown_line = call(endpoint, "besu", {endpoint.url: door})
+    pasted = subprocess.run(["sh", "-c", shown_line], cwd=folder, capture_output=True, check=True)
+    assert token not in shown_line and "result" in json.loads(pasted.stdout)
 
     operator.document["exposure"] = {"rpc": "none"}
     operator.deploy()
