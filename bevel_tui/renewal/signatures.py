@@ -52,9 +52,13 @@ async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertific
 
 
 async def find_job_settings(org: OrganizationRenewal) -> tuple[str, dict[str, Any]]:
-    """The image of the nodes' init container, and the pod's settings for scheduling and pulls. Raises BevelError."""
+    """An image with openssl, and the nodes' settings for scheduling and pulls. Raises BevelError.
+
+    It is that of the nodes' init container, unless the platform has one for bevel-tui's pods.
+    """
     container, spec = await preparing_container(org)
-    return str(container["image"]), select_scheduling(spec)
+    has_own_image = org.network.platform.choose_probe_image(org.network) is not None
+    return org.network.probe_image if has_own_image else str(container["image"]), select_scheduling(spec)
 
 
 def select_scheduling(spec: Object, *more: str) -> dict[str, Any]:

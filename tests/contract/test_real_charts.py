@@ -19,6 +19,7 @@ import yaml
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import behaviours, manifests
 from bevel_tui.platforms.common import release_steps as groundwork
+from bevel_tui.platforms.common.container_changes import CONTAINER_CHANGES
 from bevel_tui.platforms.common.pod_policy import POD_POLICY
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.registry import platform
@@ -193,6 +194,7 @@ DEAF = {
 PATCHED = {
     groundwork.POD_PLACEMENT: "global.placement.",
     POD_POLICY: "global.podPolicy.",
+    CONTAINER_CHANGES: "global.containerChanges.",
     chart_parts.HOOK_PULL_SECRET: "image.pullSecret",
     chart_parts.ADVERTISED_PORT: "global.proxy.p2p",
     "corda-tokenless-logs": "nodeConf.notary.adminURL",

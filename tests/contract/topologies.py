@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.network.history import Past
@@ -446,6 +446,20 @@ MORE += tuple(
         ),
     )
     for name, platform, gateway, organizations, chosen in corda_topologies.MORE
+)
+
+
+def _with_makers_images(name: str, defaults: int, **settings: str) -> Topology:
+    """A topology of `MORE` with other defaults and other settings of its platform."""
+    topology = next(topology for topology in MORE if topology.name == name)
+    document = {**topology.document, "defaults": defaults, "platform": {**topology.document["platform"], **settings}}
+    return replace(topology, name="-".join((name, str(defaults), *settings.values())), document=document)
+
+
+MORE += (
+    _with_makers_images("fabric-orderers-everywhere", 2024, version="2.5.16"),
+    _with_makers_images("fabric-two-clusters-vault", 2026, version="3.1.5", state_database="leveldb"),
+    _with_makers_images("fabric-two-two-clusters", 2026),
 )
 
 

@@ -258,7 +258,7 @@ def test_pod_that_no_scheduler_sees_names_its_scheduler() -> None:
 @pytest.mark.parametrize(
     ("image", "field"),
     [
-        ("ghcr.io/hyperledger/bevel-fabric-peer:2.5.39", "platform.version"),
+        ("ghcr.io/hyperledger/bevel-fabric-peer:2.5.99", "platform.version"),
         ("ghcr.io/hyperledger/bevel-fabric-ca:latest", "registry mirror"),
         ("hyperledger/fabric-ca:1.5.99", "registry mirror"),
         ("docker.io/emissaryingress/emissary:3.9.1", "registry mirror"),

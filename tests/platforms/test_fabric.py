@@ -214,7 +214,7 @@ def test_endpoints_without_a_gateway_are_the_clusters_own() -> None:
 
 def as_open(network: Network) -> Network:
     opened = tuple(organization.model_copy(update={"exposure": "open"}) for organization in network.organizations)
-    return network.model_copy(update={"organizations": opened})
+    return network.model_copy(update={"organizations": opened, "defaults": 2024})
 
 
 def test_open_organizations_keep_ca_passwords_in_values() -> None:

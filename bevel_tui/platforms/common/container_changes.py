@@ -49,7 +49,7 @@ _DOWNLOAD = re.compile(
 class ContainerChange:
     """What changes in a container or init container.
 
-    - `shell` replaces ``sh`` in its command.
+    - `needs_bash`: bash replaces ``sh`` in its command.
     - `env` replaces variables of the same names, including those from ConfigMaps.
     - `folders` become empty volumes, in which any user can write.
     - `programs` are copied from `TOOLS_IMAGE` into its PATH. Only one container of a pod can have them.
@@ -58,7 +58,7 @@ class ContainerChange:
     """
 
     image: str | None = None
-    shell: str | None = None
+    needs_bash: bool = False
     env: Mapping[str, str] = field(default_factory=dict)
     folders: tuple[str, ...] = ()
     programs: tuple[str, ...] = ()
@@ -72,7 +72,7 @@ class ContainerChange:
         mounts = [_mount_folder(folder) for folder in (*self.folders, *([PROGRAMS_FOLDER] if self.programs else []))]
         values = {
             "image": self.image,
-            "shell": self.shell,
+            "needsBash": self.needs_bash,
             "env": [{"name": name, "value": value} for name, value in self.env.items()],
             "mounts": mounts,
             "initContainer": _build_copy_container(self.programs) if self.programs else None,
@@ -155,8 +155,8 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
 def _change_container(container: MutableObject, change: Object) -> list[str]:
     """Change the container, and return the names of the volumes that it needs."""
     container.update({key: change[key] for key in ("image", "readinessProbe") if key in change})
-    if "shell" in change and container.get("command", [""])[0] == "sh":
-        container["command"] = [change["shell"], *container["command"][1:]]
+    if change.get("needsBash") and container.get("command", [""])[0] == "sh":
+        container["command"] = ["bash", *container["command"][1:]]
     if "env" in change:
         names = {variable["name"] for variable in change["env"]}
         kept_variables = [variable for variable in container.get("env") or () if variable["name"] not in names]

@@ -22,8 +22,8 @@ change_manifest in container_changes.py must give the same result.
         {{- if not $isRemoved }}
           {{- range $change := $ownChanges }}
             {{- range $key, $value := pick $change "image" "readinessProbe" }}{{ $_ := set $container $key $value }}{{ end }}
-            {{- if and $change.shell (eq (first ($container.command | default (list ""))) "sh") }}
-              {{- $_ := set $container "command" (prepend (rest $container.command) $change.shell) }}
+            {{- if and $change.needsBash (eq (first ($container.command | default (list ""))) "sh") }}
+              {{- $_ := set $container "command" (prepend (rest $container.command) "bash") }}
             {{- end }}
             {{- with $change.env }}
               {{- $names := list }}

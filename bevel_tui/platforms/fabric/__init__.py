@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.fabric.images import CURRENT_VERSION
 from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
@@ -25,8 +26,7 @@ PLATFORM = Platform(
     sentence="Several ledgers (channels) in one network. Each is visible only to its members.",
     needs="three orderers in the founding organization (one can fail), a CA and a peer per organization",
     tried_on="real nodes and gateways",
-    maintenance="maintained; the deployed 2.5.4 lacks later fixes",
-    notice="the Fabric versions of Bevel's charts have published vulnerabilities; see SECURITY.md",
+    maintenance="maintained",
     settings=Fabric,
     roles=FabricRoles,
     roles_field="fabric",
@@ -39,6 +39,7 @@ PLATFORM = Platform(
     vault_ca=True,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     settings_not_asked=("channels", "chaincodes"),
+    new_settings=lambda network: {"version": CURRENT_VERSION},
     subjects=True,
     profiles_as_yaml=True,
     members_in_genesis=True,

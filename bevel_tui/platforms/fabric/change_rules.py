@@ -17,6 +17,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     plan_orderer_updates,
 )
 from bevel_tui.platforms.fabric.history import channels_of
+from bevel_tui.platforms.fabric.images import read_state_database, read_version
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.records.destructive_change import GENESIS, Consequence
 from bevel_tui.records.network import Network
@@ -183,14 +184,23 @@ def bound(past: Past, organization: str) -> str | None:
 
 def check_version(past: Past, wanted: Network) -> Iterator[Consequence]:
     """A network always keeps or never gets a system channel."""
-    old_version, new_version = ("2.2" if has_system_channel(network) else "2.5" for network in (past.founding, wanted))
-    if old_version != new_version:
-        reason = "Fabric 2.2 manages its channels with a system channel, which 2.5 does not have; Bevel has no chart that removes the system channel"
+    if has_system_channel(past.founding) != has_system_channel(wanted):
+        old_version, new_version = (read_version(network).rpartition(".")[0] for network in (past.founding, wanted))
+        reason = "Fabric 2.2 manages its channels with a system channel, which later versions do not have; Bevel has no chart that removes the system channel"
         yield Consequence("platform.version", old_version, new_version, "never", GENESIS, reason)
+
+
+def check_state_database(past: Past, wanted: Network) -> Iterator[Consequence]:
+    """A peer cannot change its database, and all peers of a channel must have the same kind."""
+    old_database, new_database = map(read_state_database, (past.founding, wanted))
+    if old_database != new_database:
+        reason = "the peers' volumes contain the state in this database, and a chaincode's queries depend on it"
+        yield Consequence("platform.state_database", old_database, new_database, "found", GENESIS, reason)
 
 
 RULES = (
     check_version,
+    check_state_database,
     check_orderer_counts,
     check_orderer_signatures,
     check_raft_majority,

@@ -6,11 +6,13 @@ from collections.abc import Sequence
 
 from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.fabric.patch_names import OPERATIONS_ROUTE, PEER_WAIT
+from bevel_tui.platforms.fabric.images import BEVEL_CA, BEVEL_TOOLS
+from bevel_tui.platforms.fabric.patch_names import NO_GRPC_WEB, OPERATIONS_ROUTE, PEER_WAIT
 from bevel_tui.records.objects import MutableObject
 
-CA_IMAGE = "ghcr.io/hyperledger/bevel-fabric-ca:latest"
-TOOLS_IMAGE = "ghcr.io/hyperledger/bevel-fabric-tools"
+#: as in the charts; `images` has those of a network
+CA_IMAGE = f"{BEVEL_CA}:latest"
+TOOLS_IMAGE = BEVEL_TOOLS
 CA_CERTS = "fabric-ca-server-certs"
 ORDERER_TLS = "orderer-tls-cacert"
 #: entries of the administrator's MSP in its Secret, and their file names for the peer command
@@ -70,11 +72,12 @@ def ingresses(chart: Chart, grpc: int) -> list[MutableObject]:
         return []
     release, namespace = chart.release, chart.namespace
     zone = f"{namespace}.{chart.suffix}"
+    proxy_routes = [] if NO_GRPC_WEB in chart.step.patches else [(f"{release}-proxy.{zone}", release, 7443)]
     return [
         manifest_builders.ingress(
             release,
             namespace,
-            [(f"{release}.{zone}", release, grpc), (f"{release}-proxy.{zone}", release, 7443)],
+            [(f"{release}.{zone}", release, grpc), *proxy_routes],
             passthrough=True,
             ingress_class=ingress_class(chart),
         ),

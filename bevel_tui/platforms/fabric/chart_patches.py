@@ -12,19 +12,23 @@ from bevel_tui.platforms.fabric.patch_names import (
     CHAINCODE_MATERIAL,
     CHAINCODE_PACKAGE,
     CLI_STOP,
+    COUCHDB_ANY_USER,
     DIRECT_BLOCKS,
     EVERY_ORDERER,
     FOREIGN_ORDERERS,
     GOSSIP_ENDPOINT,
     GOSSIP_STATE,
+    IMAGE_SETTINGS,
     INGRESS_CLASS,
     INIT_ONCE,
     KEPT_APPROVAL,
     METRICS,
+    NO_GRPC_WEB,
     ONE_JOIN_JOB,
     OWN_PROGRAMS,
     PEER_WAIT,
     PROXY_NAME,
+    SOURCE_PACKAGE,
     STOP_SIGNAL,
     UTF8_SUBJECT,
     VAULT_CA,
@@ -291,11 +295,12 @@ def proxy_name(tree: Tree) -> Tree:
 def own_programs(tree: Tree) -> Tree:
     """Let the enrolment and genesis Jobs install jq, curl and kubectl only if their image lacks one of them.
 
-    Each Job downloads them from public hosts, which takes seconds, and longer in a cluster without a way there.
-    [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    Each Job downloads them from public hosts, which takes seconds, and longer in a cluster without a way there. It also
+    takes kubectl for amd64 on every node. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
     """
+    architecture = "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')"
     return replace_in_templates(
-        tree,
+        replace_in_templates(tree, r"(?<=/bin/linux/)amd64(?=/kubectl;)", architecture, what="a download of kubectl"),
         r"^( +)(?:apt-get update --allow-releaseinfo-change\n +)?packages_to_install=.*\n +install_packages .*\n"
         r" +# Download kubectl binary\n +curl -LO .*\n +chmod u\+x kubectl .*\n",
         r"\1if ! { command -v jq && command -v curl && command -v kubectl; } >/dev/null; then\n\g<0>\1fi\n",
@@ -304,10 +309,10 @@ def own_programs(tree: Tree) -> Tree:
 
 
 def vault_ca(tree: Tree) -> Tree:
-    """Let the enrolment and genesis Jobs trust Vault's own CA, ``global.vault.tls``, in addition to the public CAs.
+    """Let the enrolment and genesis Jobs trust Vault's own CA, ``global.vault.tls``.
 
-    All other pods of Fabric mount it, but curl in these two refuses Vault. They also download from public hosts, so
-    they need the public CAs, too. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    All other pods of Fabric mount it over the public CAs, but curl in these two refuses Vault. With Bevel's images, they
+    need the public CAs for their downloads first. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
     """
     job_templates = {path: content for path, content in tree.items() if path.endswith("templates/job.yaml")}
     for pattern, new, patched_part in (
@@ -325,7 +330,7 @@ def vault_ca(tree: Tree) -> Tree:
         ),
         (
             r"^( +)\. /scripts/bevel-vault\.sh\n",
-            r"\1{{- if .Values.global.vault.tls }}\n\1cat /own-vault-ca/ca.crt.pem >> /etc/ssl/certs/ca-certificates.crt\n"
+            r"\1{{- if .Values.global.vault.tls }}\n\1export CURL_CA_BUNDLE=/own-vault-ca/ca.crt.pem\n"
             r"\1{{- end }}\n\1. /scripts/bevel-vault.sh\n",
             "a script that talks to Vault",
         ),
@@ -386,6 +391,61 @@ binaryData:
     return patched
 
 
+def start_couchdb_as_any_user(tree: Tree) -> Tree:
+    """Leave the owners and modes of CouchDB's files to its image, which changes them only if it runs as root.
+
+    Apply it after `close_peer_ports`. [fabric-peernode/templates/node-statefulset.yaml]
+    """
+    return replace_in_templates(
+        tree, r"^ +ch(?:own|mod) .* /opt/couchdb.*\n", "", what="a change of CouchDB's files", times=5
+    )
+
+
+def use_image_settings(tree: Tree) -> Tree:
+    """Let the peer use the core.yaml of its image, except for the Docker socket and CouchDB's password, which it would log.
+
+    The chart's file is that of Fabric 2.2. With it, Fabric 3 does not check the time of a request.
+    [fabric-peernode/templates/node-statefulset.yaml]
+    """
+    edits = "-e '/^ *password: *$/d' -e 's|endpoint: unix:.*|endpoint:|'"
+    return replace_in_templates(
+        tree,
+        r"^( +)if \[ -e /builders/external/core.yaml \]; then\n.*\n +fi\n",
+        rf'\1sed {edits} "$FABRIC_CFG_PATH/core.yaml" > /tmp/core.yaml\n\1export FABRIC_CFG_PATH=/tmp\n',
+        what="the copy of core.yaml",
+    )
+
+
+def remove_grpc_web_port(tree: Tree) -> Tree:
+    """Remove the port and the route of a node without a gRPC-Web proxy. [fabric-orderernode and fabric-peernode, templates/service.yaml]"""
+    tree = replace_in_templates(
+        tree, r"^  - (?:.*\n    )?name: grpc-web\n(?:    .*\n)*?    port: 7443\n", "", what="the port of gRPC-Web"
+    )
+    return replace_in_templates(
+        tree, r"^  - host: \S+ \S+ \S+-proxy\..*\n(?:    .*\n)+? +number: 7443\n", "", what="the route of gRPC-Web"
+    )
+
+
+def package_source_only(tree: Tree) -> Tree:
+    """Let the Job package a chaincode's source without downloading `dep`, Java and Gradle. The peer builds Java chaincodes itself.
+
+    [fabric-chaincode-install/templates/install_chaincode.yaml]
+    """
+    for what, pattern, new, times in (
+        ("the download of dep", r" && curl https://\S+/install\.sh \| sh", "", 1),
+        ("a call of dep", r" && dep ensure", "", 2),
+        ("a key for SSH, which the clone does not use", r"^ +ssh-keyscan .*\n", "", 1),
+        (
+            "the build with Gradle",
+            r'^( +)packages_to_install="openjdk8"\n(?:.*\n)+? +CC_SRC_PATH=\S+/build/install/.*\n',
+            r'\1CC_SRC_PATH="$GOPATH/src/github.com/chaincode"\n',
+            1,
+        ),
+    ):
+        tree = replace_in_templates(tree, pattern, new, what=what, times=times)
+    return tree
+
+
 def utf8_subject(tree: Tree) -> Tree:
     """Let openssl read the CA's subject as UTF-8, so that company names keep their letters.
 
@@ -418,5 +478,9 @@ PATCHES = {
     ONE_JOIN_JOB: one_join_job,
     CLI_STOP: stop_cli_quickly,
     GOSSIP_ENDPOINT: announce_peer_name,
+    COUCHDB_ANY_USER: start_couchdb_as_any_user,
+    IMAGE_SETTINGS: use_image_settings,
+    NO_GRPC_WEB: remove_grpc_web_port,
+    SOURCE_PACKAGE: package_source_only,
     **closing_patches.PATCHES,
 }

@@ -46,6 +46,11 @@ def read_version(network: Network) -> str:
     return str(getattr(network.platform, "version", ""))
 
 
+def read_state_database(network: Network) -> str:
+    """``couchdb`` or ``leveldb``."""
+    return str(getattr(network.platform, "state_database", ""))
+
+
 def has_makers_nodes(network: Network) -> bool:
     """Whether its orderers, peers and their databases have the makers' images."""
     return read_version(network) not in BEVEL_VERSIONS

@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, Pods
 from bevel_tui.platforms.common.renewal.renewal_records import subject_values
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, CA_IMAGE, fullname
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, fullname
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, CA_SCRIPTS_PATH, ca_admin_name, ca_admin_secret
 from bevel_tui.platforms.fabric.exposure.password_steps import list_identities
+from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.steps.release_builder import View
 from bevel_tui.reachability.exposure_kinds import CERTIFICATES
 from bevel_tui.records.checks import CheckResult
@@ -62,7 +63,7 @@ def build_command(network: Network, organization: Organization) -> PodCommand:
         cluster=organization.cluster,
         namespace=view.namespace(organization),
         role=ROLE,
-        image=CA_IMAGE,
+        image=choose_ca_image(network),
         script=read_script(__file__, "issued_certificates.sh"),
         environment={
             "KEYS": "/keys",

@@ -13,7 +13,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common.pod_commands import PodCommand
-from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
+from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
+from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
 from bevel_tui.records.network import Organization
 from bevel_tui.records.restricted_job import Volume
@@ -76,7 +77,7 @@ def _make_command(
         cluster=reader.cluster,
         namespace=namespace,
         role=ROLE,
-        image=f"{TOOLS_IMAGE}:{view.platform.version}",
+        image=choose_tools_image(view.network),
         script=read_script(__file__, "peer_functions.sh") + read_script(__file__, script_name),
         arguments=arguments,
         environment={

@@ -13,7 +13,14 @@ from bevel_tui.platforms.fabric.chart_facts import (
     ingresses,
     orderer_ca_map,
 )
-from bevel_tui.platforms.fabric.patch_names import CCAAS_BUILDER, CLI_REPLACEMENT, METRICS, NO_DOCKER, PEER_PORTS
+from bevel_tui.platforms.fabric.patch_names import (
+    CCAAS_BUILDER,
+    CLI_REPLACEMENT,
+    METRICS,
+    NO_DOCKER,
+    NO_GRPC_WEB,
+    PEER_PORTS,
+)
 from bevel_tui.platforms.fabric.placeholders.ca import certs
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.pod_behaviour import ChartFile
@@ -27,6 +34,10 @@ def _waits_for_certificates(chart: Chart, name: str) -> MutableObject:
         env=manifest_builders.env({**chart.vault_env, "MOUNT_PATH": "/secret", name: chart.release}),
         mounts={"certificates": "/secret", "scripts-volume": "/scripts"},
     )
+
+
+def _list_grpc_web_ports(chart: Chart) -> list[tuple[str, int]]:
+    return [] if NO_GRPC_WEB in chart.step.patches else [("grpc-web", 7443)]
 
 
 def _grpc_web(chart: Chart, grpc: int) -> MutableObject:
@@ -101,7 +112,7 @@ def orderer(chart: Chart) -> list[MutableObject]:
             selector={"app": release},
             ports=[
                 ("grpc", 7050),
-                ("grpc-web", 7443),
+                *_list_grpc_web_ports(chart),
                 ("operations", 9443),
                 *([("onsadmin", 7055)] if modern else []),
             ],
@@ -229,7 +240,7 @@ def peer(chart: Chart) -> list[MutableObject]:
                 ("grpc", 7051),
                 ("events", 7053),
                 *([] if is_closed else [("couchdb", 5984)]),
-                ("grpc-web", 7443),
+                *_list_grpc_web_ports(chart),
                 ("operations", 9443),
             ],
             headless=True,

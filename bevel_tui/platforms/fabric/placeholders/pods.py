@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
 from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
 from bevel_tui.platforms.fabric.placeholders.chaincode_pods import CHAINCODE
@@ -29,6 +30,7 @@ CA_TLS = ("fabric-ca-server-certs", "tls.crt", "tls.key")
 
 #: fabric-catools, alias certs: enrols the node at its CA; the original script hides failures
 CERTS = (
+    init_container(r"{release}-certs-job", COPY_CONTAINER, 0.05, kind="Job"),
     job_container(r"{release}-certs-job", r"generate-certs", 1.5, "fabric-certs"),
     job_container(r"{release}-certs-cleanup", r"delete-secrets", 0.3, "fabric-certs-cleanup"),
 )
@@ -51,6 +53,7 @@ GRPC_WEB = ServedPort(7443, "tls", tls=NODE_TLS)
 BEHAVIOURS: dict[str, ChartBehaviour] = {
     "fabric-ca-server": describe_pods(
         VERSION,
+        init_container(r"fabric-ca-server-{release}", COPY_CONTAINER, 0.05),
         init_container(r"fabric-ca-server-{release}", r"ca-certs-init", 0.5, "fabric-ca"),
         init_container(r"fabric-ca-server-{release}", SETTING_CONTAINER, 0.05, "fabric-ca-passwords"),
         server_container(
@@ -123,6 +126,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     ),
     "fabric-genesis": describe_pods(
         VERSION,
+        init_container(r"{release}-job", COPY_CONTAINER, 0.05, kind="Job"),
         job_container(r"{release}-job", r"generate-artifacts", 2.0, "fabric-genesis"),
         # excludes the clean-up Jobs of the CA and of the enrolments, whose containers have the same name
         job_container(

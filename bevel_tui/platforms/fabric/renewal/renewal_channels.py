@@ -12,7 +12,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Change
-from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
+from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
+from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
 from bevel_tui.reachability.probe_pod.job import ROLE
@@ -81,7 +82,7 @@ def job(
         namespace,
         {**labels, ROLE: ROLE_CHANNELS},
         container=CONTAINER,
-        image=f"{TOOLS_IMAGE}:{view.platform.version}",
+        image=choose_tools_image(view.network),
         script=read_script(__file__, "renewal_channels.sh"),
         arguments=channel_names,
         environment={

@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.step_ids import dns_step_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE, fullname
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
+from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
 from bevel_tui.platforms.fabric.patch_names import (
     CA_PASSWORDS,
@@ -251,7 +252,7 @@ class Organizations(View):
                 GOSSIP_ENDPOINT,
                 *((CLI_REPLACEMENT,) if organization.is_closed and cli else ()),
                 *((PEER_PORTS,) if organization.is_closed else ()),
-                *((NO_DOCKER,) if organization.is_closed and not self.builds_chaincode(organization) else ()),
+                *((NO_DOCKER,) if self.lacks_docker(organization) else ()),
             ),
             rerun=True,
         )
@@ -262,9 +263,16 @@ class Organizations(View):
             return ()
         return (*((PROXY_NAME,) if self.exposed else ()), *((ENROLMENT_PASSWORDS,) if organization.is_closed else ()))
 
+    def lacks_docker(self, organization: Organization) -> bool:
+        """Whether its peers run without the Docker socket."""
+        return (organization.is_closed or self.network.has_current_defaults) and not self.builds_chaincode(organization)
+
     def external_chaincode(self, organization: Organization) -> bool:
-        """Whether its peers need the builder for chaincode servers."""
-        return any(c.external is not None and organization.name in c.organizations for c in chaincodes(self.network))
+        """Whether its peers have the builder for chaincode servers. The settings in the makers' images always contain it."""
+        return has_makers_nodes(self.network) or any(
+            chaincode.external is not None and organization.name in chaincode.organizations
+            for chaincode in chaincodes(self.network)
+        )
 
     def console(self, organization: Organization, release: NamedRelease, before: list[ReleaseStep]) -> ReleaseStep:
         """The operations console. It uses the CA's StorageClass for its database, because its chart has none."""
@@ -272,7 +280,7 @@ class Organizations(View):
         values: dict[str, Any] = {
             "metadata": {
                 "namespace": namespace,
-                "images": {"configtxlator": f"{TOOLS_IMAGE}:{self.platform.version}"},
+                "images": {"configtxlator": f"{TOOLS_IMAGE}:{chart_version(self.network)}"},
             },
             "storage": {"couchdb": {"storageclassname": storage_class(before[0].release), "storagesize": "512Mi"}},
             "service": {

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, cast
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
@@ -11,11 +11,13 @@ from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, fullname
+from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, fabric_roles, has_system_channel, releases_by_role
 from bevel_tui.platforms.fabric.patch_names import INGRESS_CLASS, METRICS, OPERATIONS_ROUTE, VAULT_CA
 from bevel_tui.platforms.fabric.placeholders import manifests
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.settings import Fabric
+from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, ReleaseStep
@@ -40,11 +42,13 @@ class View:
 
     network: Network
 
-    @property
-    def platform(self) -> Fabric:
+    def __post_init__(self) -> None:
         if not isinstance(self.network.platform, Fabric):
             raise TypeError(f"not a Fabric network: {self.network.platform.type}")
-        return self.network.platform
+
+    @property
+    def platform(self) -> Fabric:
+        return cast(Fabric, self.network.platform)
 
     @property
     def founder(self) -> Organization:
@@ -135,7 +139,7 @@ class View:
         tree = shared_chart_values.global_values(
             self.network, organization, platform="fabric", account=ACCOUNT, proxy=edge if proxy else None, first=first
         )
-        return {"version": self.platform.version, **tree} if version else tree
+        return {"version": chart_version(self.network), **tree} if version else tree
 
     def storage(self, organization: Organization) -> dict[str, Any]:
         return shared_chart_values.storage_values(self.network.cluster(organization.cluster))
@@ -186,7 +190,9 @@ class View:
             ),
             **more,
         )
-        return step if "expects" in more else release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
+        if "expects" not in more:
+            step = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
+        return adapt_containers(self.network, step)
 
     def correct_metrics(self, form: EarlierForm, patches: tuple[str, ...]) -> EarlierForm:
         """The earlier form of a node, with a reason for an upgrade if the preset needs its metrics, which were off."""
@@ -284,7 +290,7 @@ class View:
         name = release.name
         local = f"{name}.{namespace}.svc.cluster.local"
         trust = (ObjectRef("v1", "Secret", f"{name}-tls", namespace), "cacrt")
-        return (
+        grpc_endpoint, proxy, operations = (
             self.endpoint(
                 organization,
                 release,
@@ -320,3 +326,4 @@ class View:
                 unused_parts=("docker",) if grpc == 7051 and not self.builds_chaincode(organization) else (),
             ),
         )
+        return (grpc_endpoint, proxy, operations) if has_grpc_web(self.network) else (grpc_endpoint, operations)

@@ -1,0 +1,155 @@
+"""What changes in the containers of the Fabric charts: images, programs, writable folders, probes and the state database.
+
+`View.release` applies it to every release. A network with Bevel's images and defaults gets no change.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.platforms.common.container_changes import (
+    BEVEL_ALPINE,
+    NO_DOWNLOADS,
+    TEMPORARY_FOLDER,
+    WITH_TOOLS,
+    ContainerChange,
+    change_containers,
+)
+from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.names import fabric_roles
+from bevel_tui.platforms.fabric.patch_names import (
+    COUCHDB_ANY_USER,
+    IMAGE_SETTINGS,
+    NO_DOCKER,
+    NO_GRPC_WEB,
+    SOURCE_PACKAGE,
+)
+from bevel_tui.records.network import Network
+from bevel_tui.records.objects import Object
+from bevel_tui.records.steps import EarlierForm, ReleaseStep
+
+Changes = dict[str, ContainerChange]
+
+_HOME = {"HOME": TEMPORARY_FOLDER}
+_REMOVED = ContainerChange(is_removed=True)
+_FABRIC_TOOLS = ContainerChange(
+    image=images.FABRIC_TOOLS_IMAGE, needs_bash=True, env=_HOME, writes_to_working_folder=True
+)
+_CA = ContainerChange(image=images.CA_IMAGE, needs_bash=True, env={**_HOME, "FABRIC_CA_HOME": f"{TEMPORARY_FOLDER}/ca"})
+#: Its scripts are mounted below /root, which only root can enter. With Vault, they write to the other folders.
+_ENROLMENT = ContainerChange(
+    programs=("kubectl", "jq", "curl"), folders=("/root", "/formatcertificate", "/scripts/orderer", "/scripts/peer")
+)
+_FOR_ALL: Changes = {BEVEL_ALPINE: WITH_TOOLS, images.BEVEL_TOOLS: _FABRIC_TOOLS}
+_FOR_NODES: Changes = {**_FOR_ALL, images.BEVEL_CA: _CA, "generate-certs": _ENROLMENT}
+#: by chart: the changes for the makers' tools, and the patches of its scripts. Other charts get `_FOR_ALL`
+_WITH_MAKERS_TOOLS: dict[str, tuple[Changes, tuple[str, ...]]] = {
+    "fabric-ca-server": (
+        {
+            BEVEL_ALPINE: WITH_TOOLS,
+            images.BEVEL_CA: _CA,
+            # it needs openssl
+            "ca-certs-init": ContainerChange(image=images.FABRIC_TOOLS_IMAGE, needs_bash=True, programs=("kubectl",)),
+        },
+        (NO_DOWNLOADS,),
+    ),
+    "fabric-orderernode": ({**_FOR_NODES, "kafka-healthcheck": _REMOVED}, (NO_DOWNLOADS,)),
+    "fabric-peernode": (_FOR_NODES, (NO_DOWNLOADS, COUCHDB_ANY_USER)),
+    "fabric-genesis": (
+        {**_FOR_ALL, "generate-artifacts": ContainerChange(programs=("kubectl",), folders=("/templates",))},
+        (NO_DOWNLOADS,),
+    ),
+    "fabric-chaincode-install": (
+        {
+            **_FOR_ALL,
+            "installchaincode": ContainerChange(
+                programs=("git", "git-remote-https"), folders=("/root",), env={"GOPATH": "/root/go"}
+            ),
+        },
+        (NO_DOWNLOADS, SOURCE_PACKAGE),
+    ),
+    "fabric-chaincode-commit": (_FOR_ALL, (NO_DOWNLOADS,)),
+    "fabric-operations-console": (
+        {
+            **_FOR_ALL,
+            "couchdb": ContainerChange(image=images.COUCHDB_IMAGE, env=_HOME),
+            "fabric-console": ContainerChange(image=images.CONSOLE_IMAGE),
+        },
+        (),
+    ),
+    "fabric-external-chaincode": ({}, ()),  # the user's image
+}
+_WITH_SERVERS = ("fabric-ca-server", "fabric-orderernode", "fabric-peernode", "fabric-operations-console")
+
+
+def has_grpc_web(network: Network) -> bool:
+    """Whether orderers and peers have the gRPC-Web proxy. Only a console needs it, and its image has no version."""
+    return not network.has_current_defaults or any(fabric_roles(member).console for member in network.organizations)
+
+
+def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Return the step with the network's images and state database. A Job that has finished with Bevel's images is not repeated."""
+    changes: Changes = {}
+    patches: tuple[str, ...] = ()
+    if images.has_makers_tools(network):
+        changes, patches = _WITH_MAKERS_TOOLS.get(step.chart, (_FOR_ALL, ()))
+    if step.chart == "fabric-ca-server" and network.has_current_defaults:
+        changes = {**changes, "ca": ContainerChange(readiness=_build_probe())}
+    elif step.chart == "fabric-orderernode":
+        changes = {**changes, **_change_orderer(network)}
+    elif step.chart == "fabric-peernode":
+        changes = {**changes, **_change_peer(network, step)}
+        patches += (IMAGE_SETTINGS,) if images.has_makers_nodes(network) else ()
+    if step.chart in ("fabric-orderernode", "fabric-peernode") and not has_grpc_web(network):
+        changes, patches = {**changes, "grpc-web": _REMOVED}, (*patches, NO_GRPC_WEB)
+    if not changes:
+        return step
+    earlier = () if step.chart in _WITH_SERVERS else (EarlierForm(step.values, step.patches), *step.earlier)
+    return change_containers(replace(step, patches=(*step.patches, *patches), earlier=earlier), changes)
+
+
+def _choose_node_image(network: Network, program: str) -> str | None:
+    if not images.has_makers_nodes(network):
+        return None
+    return f"{images.MAKERS_PREFIX}{program}:{images.read_version(network)}"
+
+
+def _build_probe(path: str = "/healthz", period: int = 1) -> Object:
+    """A request to the operations service. A connection to the gRPC port would put a TLS error into the log each time."""
+    return {
+        "httpGet": {"path": path, "port": 9443},
+        "periodSeconds": period,
+        "timeoutSeconds": 5,
+        "failureThreshold": 10,
+    }
+
+
+def _change_orderer(network: Network) -> Changes:
+    if not images.has_makers_tools(network):
+        return {}
+    orderer = ContainerChange(
+        image=_choose_node_image(network, "orderer"),
+        folders=("/var/hyperledger/orderer",),  # its command writes the system channel's block there, or an empty file
+        readiness=_build_probe() if network.has_current_defaults else None,
+    )
+    return {images.BEVEL_ORDERER: orderer}
+
+
+def _change_peer(network: Network, step: ReleaseStep) -> Changes:
+    image, environment = _choose_node_image(network, "peer"), {}
+    changes: Changes = {}
+    if image is not None:
+        environment = {"PEER_IMAGE": image, "CORE_CHAINCODE_BUILDER": str(_choose_node_image(network, "ccenv"))}
+        changes["couchdb"] = ContainerChange(image=images.COUCHDB_IMAGE, env=_HOME)
+    elif network.has_current_defaults:
+        environment = {"FABRIC_CFG_PATH": TEMPORARY_FOLDER}  # its script copies the chart's core.yaml there
+        changes["couchdb"] = ContainerChange(env=_HOME)
+    if images.read_state_database(network) == "leveldb":
+        environment["CORE_LEDGER_STATE_STATEDATABASE"] = "goleveldb"
+        changes["couchdb"] = _REMOVED
+    if environment:
+        # /healthz also asks CouchDB, which logs each request, and Docker, without which a peer still commits blocks
+        probe = _build_probe("/healthz" if NO_DOCKER in step.patches else "/version", period=2)
+        readiness = probe if network.has_current_defaults else None
+        changes[images.BEVEL_PEER] = ContainerChange(image=image, env=environment, readiness=readiness)
+    return changes
