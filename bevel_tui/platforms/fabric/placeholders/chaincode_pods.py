@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.records.pod_behaviour import (
     ChartBehaviour,
     ServedPort,
     describe_pods,
+    init_container,
     job_container,
     server_container,
 )
@@ -14,7 +16,9 @@ VERSION = "1.0.0"
 
 CHAINCODE: dict[str, ChartBehaviour] = {
     "fabric-chaincode-install": describe_pods(
-        VERSION, job_container(r"installchaincode-.+", r"installchaincode", 2.0, "fabric-chaincode-install")
+        VERSION,
+        init_container(r"installchaincode-.+", COPY_CONTAINER, 0.05, kind="Job"),
+        job_container(r"installchaincode-.+", r"installchaincode", 2.0, "fabric-chaincode-install"),
     ),
     "fabric-external-chaincode-install": describe_pods(
         VERSION, job_container(r"instextcc-.+", r"instextcc", 0.8, "fabric-external-install")

@@ -19,6 +19,7 @@ from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update
 from bevel_tui.platforms.fabric.history import channels_of
 from bevel_tui.platforms.fabric.steps import planner
+from bevel_tui.platforms.fabric.steps.containers import adapt_containers
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
 from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
 from bevel_tui.records.network import Network, Organization
@@ -227,9 +228,9 @@ class Updates(View):
             once=True,
             about=describe_update(update),
         )
-        return release_steps.finish_step(
-            step, channel_update_chart.manifests(step), channel_update_chart.behaviours[channel_update_chart.CHART]
-        )
+        behaviour = channel_update_chart.behaviours[channel_update_chart.CHART]
+        step = release_steps.finish_step(step, channel_update_chart.manifests(step), behaviour)
+        return adapt_containers(self.network, step)
 
     def _hand_over_definition(
         self, definition: ReleaseStep, newcomer: Organization, signer: Organization
