@@ -196,7 +196,8 @@ def _sketch_network(draft: Answers) -> Network:
     model = registry.platform(draft.platform).settings
     answers = {key: answer for key in model.model_fields if isinstance(answer := draft.said(("platform", key)), str)}
     settings = model.model_construct(None, **{**answers, "type": draft.platform})
-    return Network.model_construct(platform=settings, organizations=(), clusters=())
+    fields: dict[str, Any] = {"platform": settings, "organizations": (), "clusters": ()}
+    return Network.model_construct(**fields)
 
 
 def _propose_for_cluster(draft: Answers, index: int, key: str) -> Any:
