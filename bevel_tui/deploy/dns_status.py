@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import aclosing, suppress
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -53,7 +54,7 @@ async def _read_domain_state(run: Run, reach: Reach, step: DnsStep) -> DomainSta
     )
     gateway = gateway_of(run.plan, step)
     try:
-        service = await access.client.get(gateway.service)
+        service = await read_gateway_service(access.client.get, gateway)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
     gateway_addresses = balancer_addresses(service) if service is not None else ()

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import product
 from typing import Any
 
 import yaml
@@ -10,17 +11,25 @@ import yaml
 from bevel_tui.clusters import probe_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.decide.decision import Decision
-from bevel_tui.deploy.permission_review import needed_permissions
+from bevel_tui.deploy.permission_review import CREATE_NAMESPACES, needed_permissions
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import HandoffStep, NamespaceStep, ObjectRef, Step
 from bevel_tui.survey.permissions import Need, find_missing_rights, render_roles
 
 _RBAC = "rbac.authorization.k8s.io"
+#: resources of a namespace that the diagnosis reads, by API group
+_DIAGNOSED = {
+    "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
+    "apps": ("deployments", "replicasets"),
+    "discovery.k8s.io": ("endpointslices",),
+    "networking.k8s.io": ("ingresses", "networkpolicies"),
+}
 
 
 async def find_missing_roles(
@@ -28,8 +37,9 @@ async def find_missing_roles(
 ) -> dict[str, str]:
     """Return one YAML stream for each cluster in which the user lacks permissions, for ``kubectl apply -f -``.
 
-    It has the missing namespaces, the roles, and their bindings to the user. The permissions are those of a first
-    deployment, so the clusters' releases and Secrets are not read. Raises BevelError if a cluster cannot be used.
+    It has the missing namespaces, the roles, and their bindings to the user. The permissions are those for a first
+    deployment, its diagnosis and its removal, so the clusters' releases and Secrets are not read. They never include
+    the creation of the namespaces. Raises BevelError if a cluster cannot be used.
     """
     from bevel_tui.deploy.entry_points import run_of
 
@@ -39,19 +49,20 @@ async def find_missing_roles(
         for step in run.plan.steps
         if step.managed and not (isinstance(step, HandoffStep) and step.crossing == "export")
     ]
-    permissions = needed_permissions(steps, {step.id: Decision("create", "") for step in steps})
+    decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
+    permissions = needed_permissions(steps, decisions)
     try:
         await run.open(permissions)
         manifests: dict[str, str] = {}
         for cluster, access in run.clusters.items():
-            needs = set(permissions[cluster])
+            own_steps = [step for step in steps if step.cluster == cluster]
+            needs = permissions[cluster] | set(_list_operating_rights(own_steps))
             place = probe_pod.place_in(network, cluster)
             if place is not None and network.probe.pods:
                 needs |= probe_pod.needed_rights(place.namespace)
             try:
                 missing_rights = await find_missing_rights(access.client, needs)
-                if missing_rights:
-                    objects = await _make_objects(access, missing_rights, f"bevel-tui-{network.name}", steps)
+                if objects := await _make_objects(access, missing_rights, f"bevel-tui-{network.name}", own_steps):
                     manifests[cluster] = yaml.safe_dump_all(objects, sort_keys=False)
             except ApiError as error:
                 raise cluster_error(access.client, error) from None
@@ -60,18 +71,36 @@ async def find_missing_roles(
         await close_connections(run.clusters.values())
 
 
+def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:
+    """Yield what the diagnosis, the expansion of volumes and the removal need in addition to a first deployment."""
+    yield Need(HOME, "", "namespaces", "get")
+    yield from (Need(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
+    yield from (Need(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
+    for step in steps:
+        if not isinstance(step, NamespaceStep):
+            continue
+        yield Need(step.namespace, "", "namespaces", "get")
+        yield from (Need(step.namespace, "", "pods", verb) for verb in ("create", "delete"))
+        yield from (Need(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete"))
+        for group, resources in _DIAGNOSED.items():
+            for resource, verb in product(resources, ("get", "list", "watch")):
+                yield Need(step.namespace, group, resource, verb)
+
+
 async def _make_objects(
     access: Access, missing_rights: Iterable[Need], name: str, steps: Iterable[Step]
 ) -> list[Mapping[str, Any]]:
     """Return the objects in the order in which they must be applied. Raises ApiError."""
-    subject = await _read_subject(access)
     roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(missing_rights, name)))
-    namespaces = [role["metadata"]["namespace"] for role in roles if "namespace" in role["metadata"]]
-    labels = {step.namespace: dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
+    subject = await _read_subject(access) if roles else {}
+    namespaces = {role["metadata"]["namespace"] for role in roles if "namespace" in role["metadata"]}
+    labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
+    if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
+        namespaces |= {HOME, *labels}
     objects: list[Mapping[str, Any]] = []
-    for namespace in namespaces:
+    for namespace in sorted(namespaces):
         if not await _has_namespace(access, namespace):
-            metadata = {"name": namespace}
+            metadata: dict[str, Any] = {"name": namespace}
             if labels.get(namespace):
                 metadata["labels"] = labels[namespace]
             objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})

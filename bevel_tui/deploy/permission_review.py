@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import product
 
 from bevel_tui.clusters import probe_pod
 from bevel_tui.clusters.connect_clusters import cluster_error
@@ -12,6 +13,8 @@ from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.kinds import known_resource
+from bevel_tui.network.model import Network
+from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import (
@@ -31,6 +34,7 @@ from bevel_tui.survey.permissions import Need, describe_needs, find_missing_righ
 _WRITE = ("get", "create", "patch", "delete")
 _WATCH = ("get", "list", "watch")
 _WATCHED = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim", "Secret", "ConfigMap")
+CREATE_NAMESPACES = Need(None, "", "namespaces", "create")
 _VERSION = {"Job": "batch/v1", "StatefulSet": "apps/v1"}
 
 
@@ -48,14 +52,11 @@ def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision])
         if not isinstance(gateway, AddressStep) or not gateway.managed or gateway.cluster not in permissions:
             continue
         # the address of an existing gateway's Service is read too, and its annotation is changed for external-dns
-        gateway_permissions = [
-            *_permissions_on(gateway.service, _WATCH),
-            *_permissions_on(ObjectRef("v1", "Event", "", gateway.service.namespace), _WATCH[1:]),
-        ]
-        permissions[gateway.cluster].update(gateway_permissions)
+        if gateway.address is None:
+            permissions[gateway.cluster].update(_permissions_on(gateway.service, _WATCH))
         names = [s for s in steps if isinstance(s, DnsStep) and s.address_step == gateway.id]
-        if any(s.update is None and s.id in decisions and decisions[s.id].changes for s in names):
-            permissions[gateway.cluster].update(_permissions_on(gateway.service, ("update",)))
+        if any(s.mode == "external-dns" and s.id in decisions and decisions[s.id].changes for s in names):
+            permissions[gateway.cluster].update(_permissions_on(gateway.service, ("get", "update")))
     for cluster, rights in permissions.items():
         permissions[cluster] = (
             rights
@@ -67,7 +68,7 @@ def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision])
 
 def _permissions_of(step: Step) -> Iterator[Need]:
     if isinstance(step, NamespaceStep):
-        yield from (Need(None, "", "namespaces", verb) for verb in ("get", "create"))
+        yield CREATE_NAMESPACES
     elif isinstance(step, SecretStep | PasswordsStep):
         yield from (Need(step.namespace, "", "secrets", verb) for verb in ("get", "create", "update"))
     elif isinstance(step, KeysStep):
@@ -82,6 +83,17 @@ def _permissions_of(step: Step) -> Iterator[Need]:
         for kind in _WATCHED:
             yield from _permissions_on(ObjectRef(_VERSION.get(kind, "v1"), kind, "", step.namespace), _WATCH)
         yield Need(step.namespace, "", "pods/log", "get")
+        yield from _permissions_in_roles(step)
+
+
+def _permissions_in_roles(step: ReleaseStep) -> Iterator[Need]:
+    """Yield what the release's Roles grant, because Kubernetes lets users grant only permissions that they have."""
+    if step.origin == "gateways" or not any(item.ref.kind == "Role" for item in step.expects):
+        return
+    for manifest in manifests(step):
+        for rule in manifest.get("rules") or () if manifest["kind"] == "Role" else ():
+            for group, resource, verb in product(rule["apiGroups"], rule["resources"], rule["verbs"]):
+                yield Need(step.namespace, group, resource, verb)
 
 
 def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Need]:
@@ -101,6 +113,7 @@ async def review_permissions(ctx: RunContext, decisions: Mapping[str, Decision])
     """
     missing_rights: list[str] = []
     commands: list[str] = []
+    alternatives: dict[str, None] = {}
     changing = needed_permissions(ctx.plan.steps, decisions)
     for cluster, permissions in changing.items():
         client = ctx.clusters[cluster].client
@@ -111,15 +124,32 @@ async def review_permissions(ctx: RunContext, decisions: Mapping[str, Decision])
         if denied:
             missing_rights += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
             commands.append(f"bevel-tui doctor --preset FILE --roles {cluster} > {cluster}-roles.yaml")
+            alternatives |= dict.fromkeys(_list_alternatives(ctx.network, cluster, denied))
     if missing_rights:
+        remedy = f"Save the roles, and ask the cluster administrator to apply the file: {' && '.join(commands)}"
         raise BevelError(
             Code.ACCESS_DENIED,
             "You do not have the permissions required for this deployment. Nothing was changed.",
             details=tuple(missing_rights),
-            remedy=f"Save the roles, and ask the cluster administrator to apply the file: {' && '.join(commands)}",
+            remedy=" ".join((*alternatives, remedy)),
         )
     if changing:
         await _report_skipped_checks(ctx)
+
+
+def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> Iterator[str]:
+    """Yield the settings with which the deployment needs fewer of the denied permissions."""
+    cluster = network.cluster(name)
+    gateway = cluster.existing_gateway
+    cluster_wide = {need.resource for need in denied if need.namespace is None}
+    if "storageclasses" in cluster_wide and cluster.storage.provisioner is not None:
+        yield "With clusters[].storage.class instead of a provisioner, a new network creates no StorageClass."
+    if "clusterroles" in cluster_wide and gateway is None:
+        yield "With clusters[].existing_gateway, no gateway is installed."
+    if "clusterrolebindings" in cluster_wide and network.vault is not None and network.vault.auth_delegator == "create":
+        yield "With vault.auth_delegator: existing, no ClusterRoleBinding is created for Vault."
+    if gateway is not None and gateway.address is None and any(need.namespace == gateway.namespace for need in denied):
+        yield "With clusters[].existing_gateway.address, the gateway's Service is not read."
 
 
 async def _report_skipped_checks(ctx: RunContext) -> None:

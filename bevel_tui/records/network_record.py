@@ -5,8 +5,11 @@ Snapshots contain these objects without their data.
 
 from __future__ import annotations
 
-#: namespace of the records
-HOME = "bevel-tui"
+import os
+
+#: Namespace of the records. Teams that share a cluster each name their own. It is no field of the preset, because the
+#: commands that have no preset read it from there.
+HOME = os.environ.get("BEVEL_TUI_NAMESPACE") or "bevel-tui"
 #: prefix of the labels that name the organizations with keys, on the record that `destroy` keeps
 CREATED = "created.bevel-tui.dev/"
 

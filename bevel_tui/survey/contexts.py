@@ -15,6 +15,7 @@ from typing import Any, Protocol
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.contexts import Context, Kubeconfig
 from bevel_tui.records.errors import REMEDY, BevelError, Code
+from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.simulation import CONFIGMAP_NAME, CONFIGMAP_NAMESPACE
@@ -29,10 +30,10 @@ REST = 6.0
 #: maximum number of contexts queried in parallel; more would slow each other down
 AT_ONCE = 24
 _LOG_IN = "Log in again, then run the same command again."
-#: namespace and name prefix of bevel-tui's inventories
-_HOME, _INVENTORY = "bevel-tui", "bevel-tui-"
+#: name prefix of bevel-tui's inventories
+_INVENTORY = "bevel-tui-"
 
-#: permissions that every deployment needs, on any platform
+#: permissions for a deployment into any namespace; `deploy` reviews those of the plan
 NEEDS = tuple(
     Need(None, group, resource, verb)
     for group, resources, verbs in (
@@ -42,12 +43,7 @@ NEEDS = tuple(
         ("", ("pods/log",), ("get",)),
         ("apps", ("deployments", "statefulsets"), ("create", "patch")),
         ("batch", ("jobs",), ("create", "watch")),
-        (
-            "rbac.authorization.k8s.io",
-            ("roles", "rolebindings", "clusterroles", "clusterrolebindings"),
-            ("create",),
-        ),
-        ("storage.k8s.io", ("storageclasses",), ("create",)),
+        ("rbac.authorization.k8s.io", ("roles", "rolebindings"), ("create",)),
         ("coordination.k8s.io", ("leases",), ("create",)),
     )
     for resource in resources
@@ -228,7 +224,7 @@ async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
         asked("Deployments", client.list("apps/v1", "Deployment")),
         asked("rights", find_missing_rights(client, NEEDS)),
         asked("sandbox", client.get(ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE))),
-        asked("networks", client.list("v1", "ConfigMap", _HOME)),
+        asked("networks", client.list("v1", "ConfigMap", HOME)),
     )
     groups = [str(group.get("name")) for group in (apis or {}).get("groups") or ()]
     kind = providers.detect_provider(row.version, client.server, nodes or (), groups)

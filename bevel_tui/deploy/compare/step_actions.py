@@ -9,6 +9,7 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Located
 from bevel_tui.clusters.labels import is_ours
@@ -89,7 +90,7 @@ async def _decide_dns(
     ctx: RunContext, observed: Mapping[str, CachedCluster], step: DnsStep, decisions: Mapping[str, Decision]
 ) -> Decision:
     gateway = gateway_of(ctx.plan, step)
-    service = await observed[step.cluster].get(gateway.service)
+    service = await read_gateway_service(observed[step.cluster].get, gateway)
     if step.update is None:
         return _decide_annotation(ctx, step, gateway, service, decisions)
     return await _decide_records(ctx, step, gateway, service)

@@ -13,6 +13,7 @@ from dataclasses import replace
 from typing import Any
 
 from bevel_tui.clusters.cluster_values import AddressOf
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import Cluster, PlanLike
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
@@ -66,7 +67,7 @@ async def find_address(fact: ClusterFact, cluster: str, client: Cluster, plan: P
             return node_ips[0]
         raise BevelError(Code.STEP_FAILED, f"no node in cluster {cluster} has an IPv4 address", remedy=_REMEDY)
     step = find_gateway_step(plan, cluster)
-    service = await client.get(step.service) if step is not None else None
+    service = await read_gateway_service(client.get, step) if step is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     for gateway_address in gateway_addresses:
         if _is_ipv4(gateway_address):

@@ -11,6 +11,7 @@ from ipaddress import IPv4Address
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.deploy.dns.addresses import find_gateway_step
@@ -78,7 +79,7 @@ async def _read_gateway_address(access: Access, plan: PlanLike) -> str | None:
     if gateway is None:
         return None
     try:
-        service = await access.client.get(gateway.service)
+        service = await read_gateway_service(access.client.get, gateway)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
     addresses = balancer_addresses(service) if service is not None else ()

@@ -14,6 +14,7 @@ from contextlib import suppress
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.reachability.dns import external_dns, external_dns_log
@@ -138,7 +139,7 @@ async def check_external_dns(
         {name: await resolver.texts(name) for name in controller.registry_names(f"*.{domain}")} if controller else None
     )
     lookup = await resolver.lookup(f"bevel-tui-probe.{domain}")
-    service_object = await access.client.get(gateway.service)
+    service_object = await read_gateway_service(access.client.get, gateway)
     gateway_addresses = balancer_addresses(service_object or {})
     # the addresses behind a load balancer's host name change, so any record counts there
     is_current = bool(lookup.addresses) and (

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import DONE, Result, skip_for
 from bevel_tui.kube.readiness import balancer_addresses
@@ -17,7 +18,7 @@ PORT_PATIENCE = 30.0
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
     """Read the Service once, and watch it if it is not ready. Raises ApiError."""
     client = ctx.access(step).client
-    service = await client.get(step.service)
+    service = await read_gateway_service(client.get, step)
     if service is not None and balancer_addresses(service) and not _find_missing_ports(step, service):
         return _record_addresses(ctx, step, service, "unchanged")
     board = ctx.tools.watcher.board(step.cluster, client, step.service.namespace)

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.observe import CachedCluster
 from bevel_tui.clusters.options import RunOptions
@@ -236,7 +237,7 @@ class _ClusterReader:
         return True
 
     async def _read_addresses(self, step: AddressStep) -> tuple[str, ...]:
-        service = await self.observed[step.cluster].get(step.service)
+        service = await read_gateway_service(self.observed[step.cluster].get, step)
         return () if service is None else balancer_addresses(service)
 
     async def _is_domain_ready(self, step: DnsStep) -> bool:

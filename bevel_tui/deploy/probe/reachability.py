@@ -9,6 +9,7 @@ from dataclasses import replace
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.probe_pod import place_in, run_probe
@@ -415,7 +416,7 @@ async def _read_gateway(
     if gateway is None:
         return (), None, "gateway"
     name = f"{gateway.service.namespace}/{gateway.service.name}"
-    service = await access.client.get(gateway.service)
+    service = await read_gateway_service(access.client.get, gateway)
     if service is None:
         return (), None, name
     ports = tuple(int(port.get("port") or 0) for port in get_spec(service).get("ports") or ())

@@ -73,7 +73,8 @@ class Handler:
             group=target.group,
             resource=target.plural,
             subresource=target.subresource,
-            namespace=target.namespace or "",
+            # a Role can permit access to its own namespace [apiserver: endpoints/request/requestinfo.go]
+            namespace=target.namespace or (target.name if resource == "namespaces" else None) or "",
             name=target.name or "",
         )
         self._cluster.access.check(user, attributes)
