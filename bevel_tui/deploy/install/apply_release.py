@@ -13,6 +13,7 @@ from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, 
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.stop_pause_retry import GRACE
+from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
 from bevel_tui.deploy.compare.adopted_release_values import KEPT
 from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.decide.release_digests import LENGTH, release_digest
@@ -69,6 +70,7 @@ async def _apply_once(
     if decision.form is None:
         digest = release_digest(step, located.digest, ctx.handoffs.followed_files(step.id))
     operation = await _prepare_operation(ctx, step, decision, digest, hook_timeout)
+    await _expand_volumes(ctx, step)
     if repair.verb == "upgrade" or repair.forget != "none" or repair.uninstall:
         await remove_obstacles(ctx, step, operation, decision.records, repair)
     waiting.remember()
@@ -102,6 +104,17 @@ async def _apply_once(
     )
     await _follow_rendered_objects(ctx, step, waiting, outcome.revision)
     return None
+
+
+async def _expand_volumes(ctx: RunContext, step: ReleaseStep) -> None:
+    """Give the existing claims of a release their planned sizes. Raises ApiError."""
+    client = ctx.access(step).client
+    claims = await read_planned_claims(client.get, step)
+    await expand_claims(client, claims)
+    for planned in claims:
+        if planned.must_grow:
+            text = f"Claim {step.namespace}/{planned.ref.name} now requests {planned.size}. Its storage driver expands the volume."
+            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
 
 
 def _report_repair(ctx: RunContext, step: ReleaseStep, decision: Decision) -> None:

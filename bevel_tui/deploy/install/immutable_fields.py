@@ -141,8 +141,8 @@ def refuse_immutable_changes(
         raise BevelError(
             Code.FIXED_FIELD,
             f"Immutable fields in StatefulSet {step.namespace}/{name} would change: {change}.",
-            remedy="Restore the previous values in the preset (usually the storage class and size). "
+            remedy="Restore the previous values in the preset (usually clusters[].storage). "
             "To apply the change anyway, without affecting pods or volumes, run "
             f"{kubectl(context, step.namespace)} delete statefulset {name} "
-            "--cascade=orphan, then run the same command again. Existing volumes keep their size and class.",
+            "--cascade=orphan, then run the same command again. Existing volumes keep their class.",
         )

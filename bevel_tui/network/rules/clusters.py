@@ -52,9 +52,9 @@ def check_storage(network: Network) -> Iterator[Problem]:
                 ("clusters", i, "storage", "parameters"),
                 "parameters need a `provisioner`; "
                 + (
-                    "with `class`, bevel-tui copies them from that StorageClass"
+                    "with `class`, those of that StorageClass apply"
                     if cluster.storage.class_name
-                    else "without one, bevel-tui copies them from a StorageClass in the cluster"
+                    else "without one, those of the cluster's default StorageClass apply"
                 ),
             )
 

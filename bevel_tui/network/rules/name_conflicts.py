@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.network.model import Network
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.volumes import uses_cluster_class
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
 
@@ -35,6 +37,15 @@ def check_unique_releases(network: Network) -> Iterator[Problem]:
                 )
 
 
+def _list_class_creators(network: Network) -> list[tuple[int, Organization]]:
+    """The organizations whose charts create StorageClasses, with their positions."""
+    resolved = resolve_defaults(network)
+    others = {cluster.name for cluster in network.clusters if uses_cluster_class(resolved, cluster)}
+    return [
+        (i, organization) for i, organization in enumerate(network.organizations) if organization.cluster not in others
+    ]
+
+
 def check_storage_classes(network: Network) -> Iterator[Problem]:
     """The StorageClass ``storage-<release>`` is cluster-scoped and belongs to its release. Helm refuses a second
     owner.
@@ -43,7 +54,7 @@ def check_storage_classes(network: Network) -> Iterator[Problem]:
     """
     keys = {c.name: shared_names.cluster_key(c) for c in network.clusters}
     owners: dict[tuple[object, str], str] = {}
-    for i, organization in enumerate(network.organizations):
+    for i, organization in _list_class_creators(network):
         for release in names_and_ports.releases(network, organization):
             if not release.owns_storage_class:
                 continue
@@ -63,7 +74,7 @@ def storage_word(network: Network) -> Iterator[Problem]:
     """A release name must not contain `storage`: its volumes would request another StorageClass than the chart
     creates."""
     alias = platform(network.platform.type).storage_alias
-    for i, organization in enumerate(network.organizations):
+    for i, organization in _list_class_creators(network):
         for release in names_and_ports.releases(network, organization):
             volumes = release.owns_storage_class or release.role == "peer"
             if volumes and shared_names.full_name(alias, release.name) != f"{alias}-{release.name}":

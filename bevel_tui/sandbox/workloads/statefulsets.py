@@ -6,7 +6,7 @@ import copy
 
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, get_labels, get_status
-from bevel_tui.sandbox.workloads.api_writes import Hands
+from bevel_tui.sandbox.workloads.api_writes import Hands, owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.pod_templates import Controller, create_pod, dependents, template_hash
 from bevel_tui.sandbox.workloads.watch_cache import View
@@ -38,6 +38,7 @@ class StatefulSets(Controller):
         spec = owner["spec"]
         wanted_replicas = spec.get("replicas", 1)
         update = f"{name}-{template_hash(spec['template'])}"
+        await self._adopt_pods(owner)
         pods = self._find_pods(owner)
         await self._run_pass(owner, pods, wanted_replicas, update)
         pods = self._find_pods(owner)
@@ -62,6 +63,17 @@ class StatefulSets(Controller):
                 "collisionCount": 0,
             },
         )
+
+    async def _adopt_pods(self, owner: MutableObject) -> None:
+        """Become the owner of the pods that a StatefulSet of the same name has left behind."""
+        namespace = owner["metadata"]["namespace"]
+        for number in range(owner["spec"].get("replicas", 1)):
+            name = f"{owner['metadata']['name']}-{number}"
+            pod = self.view.get("Pod", namespace, name)
+            if pod is not None and not pod["metadata"].get("ownerReferences"):
+                await self.hands.patch(
+                    "Pod", namespace, name, {"metadata": {"ownerReferences": [owner_reference(owner)]}}
+                )
 
     def _find_pods(self, owner: MutableObject) -> dict[int, MutableObject]:
         pods = {pod["metadata"]["name"].rpartition("-")[2]: pod for pod in dependents(self.view, "Pod", owner)}

@@ -1,0 +1,123 @@
+"""Expansion of the claims of a running release.
+
+The claim templates of a StatefulSet are immutable. So the claims are expanded directly, and the StatefulSet is deleted
+without its pods. Helm then creates it with the new sizes, and it adopts the running pods. Every part can be repeated.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass
+from typing import Any
+
+from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common.volumes import get_size, list_claims
+from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
+from bevel_tui.records.quantities import quantity
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+ALLOW_EXPANSION = {"allowVolumeExpansion": True}
+#: seconds between attempts while the API server's cache has not seen the change of a StorageClass
+_PAUSES = (0.2, 0.5, 1.0, 3.0)
+
+
+@dataclass(frozen=True, slots=True)
+class PlannedClaim:
+    """A claim of a planned StatefulSet: its planned `template`, and the `installed` template and `claim` if they exist."""
+
+    ref: ObjectRef
+    stateful_set: ObjectRef
+    template: Object
+    installed: Object | None
+    claim: Object | None
+
+    @property
+    def size(self) -> str:
+        """The planned size."""
+        return get_size(self.template)
+
+    @property
+    def is_resized(self) -> bool:
+        """Whether the running StatefulSet has another size in its template."""
+        return self.installed is not None and quantity(get_size(self.installed)) != quantity(self.size)
+
+    @property
+    def must_grow(self) -> bool:
+        """Whether the plan has a new size for it that is larger than the claim."""
+        is_new_size = self.is_resized or self.installed is None
+        return is_new_size and self.claim is not None and quantity(self.size) > quantity(get_size(self.claim))
+
+    @property
+    def size_patch(self) -> dict[str, Any]:
+        """The merge patch that gives the claim the planned size."""
+        return {"spec": {"resources": {"requests": {"storage": self.size}}}}
+
+
+async def read_planned_claims(
+    get: Callable[[ObjectRef], Awaitable[dict[str, Any] | None]], step: ReleaseStep
+) -> list[PlannedClaim]:
+    """Return the claims of a release's StatefulSets. Raises the errors of `get`."""
+    if step.origin != "ledger" or not any(item.ref.kind == "StatefulSet" for item in step.expects):
+        return []
+    claims, namespace = [], step.namespace
+    for manifest in manifests(step):
+        if manifest["kind"] != "StatefulSet":
+            continue
+        stateful_set = ObjectRef("apps/v1", "StatefulSet", get_name(manifest), namespace)
+        running = await get(stateful_set)
+        installed = {get_name(each): each for each in get_spec(running or {}).get("volumeClaimTemplates") or ()}
+        for template in list_claims(manifest):
+            for ordinal in range(int(get_spec(manifest).get("replicas", 1))):
+                name = f"{get_name(template)}-{stateful_set.name}-{ordinal}"
+                ref = ObjectRef("v1", "PersistentVolumeClaim", name, namespace)
+                claims.append(
+                    PlannedClaim(ref, stateful_set, template, installed.get(get_name(template)), await get(ref))
+                )
+    return claims
+
+
+async def find_class_to_change(client: Cluster, planned: PlannedClaim) -> ObjectRef | None:
+    """Return the StorageClass of an existing claim if a chart of Bevel has created it without expansion. Raises ApiError."""
+    name = str(get_spec(planned.claim or {}).get("storageClassName") or "")
+    ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
+    try:
+        storage_class = await client.get(ref) if name else None
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        return None
+    if storage_class is None or storage_class.get("allowVolumeExpansion"):
+        return None
+    release = get_annotations(storage_class).get("meta.helm.sh/release-name")
+    return ref if release and name.endswith(f"storage-{release}") else None
+
+
+async def expand_claims(client: Cluster, claims: Iterable[PlannedClaim]) -> None:
+    """Expand the claims that must grow, and delete the StatefulSets with other sizes. Raises ApiError."""
+    claims = tuple(claims)
+    for planned in claims:
+        if planned.must_grow:
+            await _expand_claim(client, planned)
+    for ref in dict.fromkeys(planned.stateful_set for planned in claims if planned.is_resized):
+        await client.delete(ref, propagation="Orphan")
+        await until_gone(client, ref)
+
+
+async def _expand_claim(client: Cluster, planned: PlannedClaim) -> None:
+    storage_class = await find_class_to_change(client, planned)
+    if storage_class is not None:
+        await client.patch(storage_class, ALLOW_EXPANSION)
+    for pause in _PAUSES:
+        try:
+            await client.patch(planned.ref, planned.size_patch)
+        except ApiError as error:
+            if error.status != 403:
+                raise
+            await asyncio.sleep(pause)
+        else:
+            return
+    await client.patch(planned.ref, planned.size_patch)

@@ -1,0 +1,37 @@
+"""The ClusterRoleBinding that lets Vault review the tokens of a namespace. It is the only cluster-wide permission that
+Bevel's ledger charts grant, so a cluster's administrator can create it for a team that may not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from bevel_tui.records.chart_files import Tree, replace_in_templates
+from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ReleaseStep, Step
+
+#: name of the patch `remove_binding`
+EXISTING_BINDING = "existing-auth-delegator"
+
+
+def omit_vault_bindings(network: Network, steps: Iterable[Step]) -> list[Step]:
+    """Return the steps without the bindings if the preset says that they exist."""
+    if network.vault is None or network.vault.auth_delegator == "create":
+        return list(steps)
+    return [
+        _omit_binding(step) if isinstance(step, ReleaseStep) and step.origin == "ledger" else step for step in steps
+    ]
+
+
+def _omit_binding(step: ReleaseStep) -> ReleaseStep:
+    expects = tuple(item for item in step.expects if item.ref.kind != "ClusterRoleBinding")
+    if expects == step.expects:
+        return step
+    return replace(step, expects=expects, patches=(*step.patches, EXISTING_BINDING), earlier=())
+
+
+def remove_binding(tree: Tree) -> Tree:
+    """Remove the binding from a chart. [bevel-vault-mgmt/templates/serviceAccount.yaml]"""
+    return replace_in_templates(
+        tree, r"^apiVersion: \S+\nkind: ClusterRoleBinding\n(?:(?!\{\{-|---).*\n)+", "", what="a ClusterRoleBinding"
+    )
