@@ -16,6 +16,7 @@ from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.volumes import get_size, list_claims
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
 from bevel_tui.records.quantities import quantity
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -60,8 +61,8 @@ class PlannedClaim:
 async def read_planned_claims(
     get: Callable[[ObjectRef], Awaitable[dict[str, Any] | None]], step: ReleaseStep
 ) -> list[PlannedClaim]:
-    """Return the claims of a release's StatefulSets. Raises the errors of `get`."""
-    if step.origin != "ledger" or not any(item.ref.kind == "StatefulSet" for item in step.expects):
+    """Return the claims of a release's StatefulSets, if a preset can set their sizes. Raises the errors of `get`."""
+    if not any(step.chart in record.volumes for record in PLATFORMS.values()):
         return []
     claims, namespace = [], step.namespace
     for manifest in manifests(step):

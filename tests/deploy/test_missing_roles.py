@@ -27,7 +27,7 @@ async def test_applied_roles_give_all_missing_rights(tmp_path: Path) -> None:
         (stream,) = (await find_missing_roles(network, options)).values()
         objects = list(yaml.safe_load_all(stream))
         kinds = list(dict.fromkeys(obj["kind"] for obj in objects))
-        assert kinds == ["Namespace", "ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding"]
+        assert kinds == ["Namespace", "Role", "RoleBinding"]
         async with await KubeClient.connect(context, str(owner_file)) as owner:
             for obj in objects:
                 await owner.apply(obj, manager="kubectl")

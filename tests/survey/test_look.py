@@ -71,7 +71,7 @@ class Cluster:
 
     async def create(self, obj: Any) -> dict[str, Any]:
         wanted = obj["spec"]["resourceAttributes"]
-        allowed = wanted["resource"] not in ("*", "storageclasses")
+        allowed = wanted["resource"] not in ("*", "namespaces")
         return await self._answer("rights", {"status": {"allowed": allowed}})
 
     async def close(self) -> None:
@@ -111,7 +111,7 @@ async def test_a_row_fills_in_by_itself(tmp_path: Path) -> None:
     )
     assert last.storage_class is None
     assert last.external_dns and last.networks == ("demo",) and last.simulated is False
-    assert last.missing_rights == ("cluster-wide: create storageclasses.storage.k8s.io",)
+    assert last.missing_rights == ("cluster-wide: create, get namespaces",)
     assert not last.unread
     assert clusters["east"].closed
 
