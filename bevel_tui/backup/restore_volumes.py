@@ -10,7 +10,7 @@ from pathlib import Path
 from bevel_tui.backup import volume_snapshots
 from bevel_tui.backup.encrypted_backup_file import Backup, Volume
 from bevel_tui.backup.restore import read_deployed_network
-from bevel_tui.backup.storage_classes import provide_classes, temporary_classes
+from bevel_tui.backup.storage_classes import assign_cluster_classes, provide_classes, temporary_classes
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_jobs, run_volume_pod
 from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
@@ -51,6 +51,7 @@ async def check(
     access = Access(backup.cluster, context, None, client)
     try:
         missing = [volume for volume in backup.volumes if await _is_missing(access, volume)]
+        missing = await assign_cluster_classes(client, missing, _find_storage(network, backup), storage_class)
         await temporary_classes(client, missing, _find_storage(network, backup), storage_class)
         if any(volume.snapshot for volume in missing):
             await volume_snapshots.insist_on_controller(access)
@@ -87,6 +88,7 @@ async def restore(
             for volume in backup.volumes:
                 if volume not in missing:
                     tell(await _describe_existing_volume(access, volume))
+            missing = await assign_cluster_classes(client, missing, _find_storage(network, backup), storage_class)
             classes = await temporary_classes(client, missing, _find_storage(network, backup), storage_class)
             async with provide_classes(client, classes):
                 await _restore_volumes(access, network, _Source(backup, folder, keys, tell), missing)

@@ -1,6 +1,8 @@
 """StorageClasses while volumes are restored.
 
-Each volume names the StorageClass of its release, which the deployment creates later from the settings of the new
+A volume with a StorageClass of its cluster gets a class of the new cluster.
+
+Other volumes name the StorageClass of their release, which the deployment creates later from the settings of the new
 cluster. Driver, zones and encryption keys of the lost cluster may not exist there. So a temporary class with the name
 provides the volumes, and is deleted when they are bound.
 """
@@ -10,6 +12,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.backup.encrypted_backup_file import Volume
@@ -28,6 +31,54 @@ _TEMPORARY = "bevel-tui.dev/restore"
 _SETTINGS = ("provisioner", "parameters", "allowedTopologies", "mountOptions", "volumeBindingMode")
 
 
+async def assign_cluster_classes(
+    client: Cluster, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
+) -> list[Volume]:
+    """The volumes with a class that this cluster has, except those with the class of their release. Changes nothing.
+
+    The first that exists is used: `chosen`, the volume's own class, the preset's class, the default class, any class with
+    the driver of a snapshot. Raises BevelError(usage) if the cluster has no suitable class, and ApiError.
+    """
+    try:
+        classes = _order_classes(await client.list(_VERSION, "StorageClass"))
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        return [_with_class(volume, chosen) if chosen else volume for volume in volumes]
+    assigned = []
+    for volume in volumes:
+        own_name = volume.claim["spec"].get("storageClassName")
+        if _has_release_class(volume) or not (own_name or chosen):
+            assigned.append(volume)
+            continue
+        driver = volume.snapshot["driver"] if volume.snapshot else None
+        of_driver = [item for item in classes if item.get("provisioner") == driver]
+        usable = of_driver or classes  # a class of Kubernetes' former drivers has another provisioner than its volumes
+        others = [item["metadata"]["name"] for item in usable if of_driver or _is_default(item)]
+        names = [chosen] if chosen else [own_name, storage.class_name if storage else None, *others]
+        name = next((name for name in names if name and _find_class(usable, name=name)), None)
+        if name is None:
+            message = f"The cluster in context {client.context!r} has no StorageClass {names[0]} for {volume.name}."
+            raise _unsuitable_class_error(message, usable)
+        assigned.append(_with_class(volume, name))
+    return assigned
+
+
+def _has_release_class(volume: Volume) -> bool:
+    """Whether a chart has created the volume's class. [bevel-storageclass/templates/_helpers.tpl]"""
+    return str(volume.claim["spec"].get("storageClassName")).endswith(f"storage-{volume.release}")
+
+
+def _with_class(volume: Volume, name: str) -> Volume:
+    return replace(volume, claim={**volume.claim, "spec": {**volume.claim["spec"], "storageClassName": name}})
+
+
+def _order_classes(classes: Iterable[MutableObject]) -> list[MutableObject]:
+    """The default classes first, and the newest first among equals, because Kubernetes uses the newest default class."""
+    by_age = sorted(classes, key=lambda item: str(item["metadata"].get("creationTimestamp") or ""), reverse=True)
+    return sorted(by_age, key=lambda item: not _is_default(item))
+
+
 async def temporary_classes(
     client: Cluster, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
 ) -> list[MutableObject]:
@@ -36,6 +87,9 @@ async def temporary_classes(
     `storage` are the preset's settings, and `chosen` is the class of the cluster that the user names for new volumes.
     Raises BevelError(usage) if the cluster has no suitable class, and ApiError.
     """
+    volumes = [volume for volume in volumes if _has_release_class(volume)]
+    if not volumes:
+        return []
     present = await client.list(_VERSION, "StorageClass")
     lasting = [item for item in present if _TEMPORARY not in get_labels(item)]
     names = {item["metadata"]["name"] for item in lasting}
@@ -80,8 +134,7 @@ def settings_for(
     """
     saved = volume.storage_class or {}
     reclaim_policy = {"reclaimPolicy": saved["reclaimPolicy"]} if "reclaimPolicy" in saved else {}
-    by_age = sorted(classes, key=lambda item: str(item["metadata"].get("creationTimestamp") or ""), reverse=True)
-    ordered = sorted(by_age, key=lambda item: not _is_default(item))  # Kubernetes uses the newest default class
+    ordered = _order_classes(classes)
     if chosen is not None:
         return {**_select_settings(_find_class(ordered, name=chosen) or {}), **reclaim_policy}
     if volume.snapshot:

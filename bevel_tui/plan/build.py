@@ -19,6 +19,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.ownership import assign_operators, describe_bundles
+from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import (
@@ -29,6 +30,7 @@ from bevel_tui.platforms.common.step_ids import (
     gateway_ready_id,
     release_id,
 )
+from bevel_tui.platforms.common.vault_binding import omit_vault_bindings
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -70,6 +72,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
     else:
         declared = record.steps(network, past, grown_ports(network, past.ports))
     declared = mark_existing_releases(network, mark_founding_genesis(network, declared))
+    declared = omit_vault_bindings(network, assign_storage(network, declared))
     endpoints = tuple(e for step in declared if isinstance(step, ReleaseStep) for e in step.endpoints)
     module = gateway(network.gateway.type)
     by_cluster: dict[str, list[Endpoint]] = {cluster.name: [] for cluster in network.clusters}

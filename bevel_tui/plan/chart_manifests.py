@@ -14,6 +14,8 @@ from bevel_tui.gateways import registry
 from bevel_tui.platforms.common import container_changes
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, change_manifest
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
+from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, with_cluster_class
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
@@ -37,7 +39,11 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         rendered = tuple(container_changes.change_manifest(manifest, step.values) for manifest in rendered)
     if POD_POLICY in step.patches:
         rendered = tuple(change_manifest(manifest, step.values) for manifest in rendered)
-    if EXISTING_STORAGE_CLASS in step.patches:
+    if EXISTING_BINDING in step.patches:
+        rendered = tuple(manifest for manifest in rendered if manifest["kind"] != "ClusterRoleBinding")
+    if CLUSTER_CLASS in step.patches:
+        rendered = tuple(with_cluster_class(manifest, step.values) for manifest in rendered)
+    if EXISTING_STORAGE_CLASS in step.patches or CLUSTER_CLASS in step.patches:
         return tuple(manifest for manifest in rendered if manifest["kind"] != "StorageClass")
     return rendered
 

@@ -41,16 +41,16 @@ class PlatformSettings(Model):
 
 
 class Storage(Model):
-    """Settings for the StorageClasses that Bevel's charts create. By default, they use the provider's provisioner (aws, gcp,
-    azure, minikube). With other providers, they use the provisioner and parameters of the cluster's default StorageClass.
+    """The StorageClass of the ledger's volumes. Claims use `class`, or else the cluster's default class. With `provisioner`,
+    and in a network that was founded with `defaults: 2024`, Bevel's charts create a StorageClass for each node.
     """
 
-    provisioner: Text | None = Field(None, description="CSI provisioner for every StorageClass.")
+    provisioner: Text | None = Field(None, description="CSI provisioner for StorageClasses that the charts create.")
     parameters: dict[str, str] = Field({}, description="Parameters for the provisioner.")
     class_name: Text | None = Field(
         None,
         alias="class",
-        description="Existing StorageClass to copy the provisioner and parameters from.",
+        description="Existing StorageClass for the claims. With `defaults: 2024`, its provisioner and parameters are copied.",
     )
 
     model_config = ConfigDict(extra="forbid", frozen=True, populate_by_name=True)

@@ -125,7 +125,7 @@ def test_new_network_needs_its_own_domain_for_another_gateway() -> None:
 
 
 def test_release_uses_the_storage_class_of_another_network() -> None:
-    network = load("fabric-two-clusters")
+    network = load("fabric-two-clusters").model_copy(update={"defaults": 2024})
     plan = build(network)
     peer = next(s for s in plan.steps if isinstance(s, ReleaseStep) and s.release == "peer0" and s.cluster == "west")
     theirs = ("other-net", "peer0")

@@ -203,8 +203,9 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("organizations.1.name", "o" * 28)], {(E, "name-too-long", "organizations[1].name")}),
     (BESU, [("organizations.1.namespace", "n" * 63)], set()),
     (BESU, [("clusters.1.domain", ".".join(["d" * 60] * 4))], {(E, "host-too-long", "clusters[1].domain")}),
-    (BESU, [("organizations.1.name", "coldstorage")], {(E, "storage-word", "organizations[1].name")}),
-    (FABRIC, [("organizations.1.name", "storageco")], {(E, "storage-word", "organizations[1].name")}),
+    (BESU, [("defaults", 2024), ("organizations.1.name", "coldstorage")], {(E, "storage-word", "organizations[1].name")}),
+    (FABRIC, [("defaults", 2024), ("organizations.1.name", "storageco")], {(E, "storage-word", "organizations[1].name")}),
+    (BESU, [("organizations.1.name", "coldstorage")], set()),
     # names that others gave
     (BESU, [("organizations.1.name", "coldstorage"), ("organizations.1.state", "existing")], {
         (W, "storage-word", "organizations[1].name")
@@ -223,6 +224,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
             ("clusters.1", ...),
             ("organizations.1.cluster", "east"),
             ("organizations.1.besu.validators", 1),
+            ("defaults", 2024),
         ],
         {
             (E, "validators-elsewhere", "organizations[1].besu.validators"),
@@ -314,7 +316,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     }),
     (SUBSTRATE, [("organizations.1.substrate.ipfs", 1), ("organizations.1.cluster", "east"), ("clusters.1", ...)], set()),
     (SUBSTRATE, [("organizations.1.name", "substrate-node")], {(E, "chart-word", "organizations[1].name")}),
-    (SUBSTRATE, [("organizations.1.name", "my-substrate-storage")], {
+    (SUBSTRATE, [("defaults", 2024), ("organizations.1.name", "my-substrate-storage")], {
         (E, "storage-word", "organizations[1].name")
     }),
     (SUBSTRATE, [("organizations.1.name", "storage")], set()),  # another word is the trap here
@@ -339,7 +341,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (QUORUM, [("platform.consensus", "ibft")], set()),
     (QUORUM, [("platform.consensus", "raft")], {(E, "raft-charts", "platform.consensus")}),
     (QUORUM, [("platform.version", "latest")], {(W, "quorum-version", "platform.version")}),
-    (QUORUM, [("organizations.1.name", "coldstorage")], {(E, "storage-word", "organizations[1].name")}),
+    (QUORUM, [("defaults", 2024), ("organizations.1.name", "coldstorage")], {(E, "storage-word", "organizations[1].name")}),
     # quorum-node-member-<27>-0 and the StatefulSet's 11 more
     (QUORUM, [("organizations.1.name", "o" * 30)], {(E, "name-too-long", "organizations[1].name")}),
     (QUORUM, [("vault", {"address": "https://v.example.com", "token": {"env": "T"}})], {

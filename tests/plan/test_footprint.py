@@ -16,8 +16,8 @@ def test_a_besu_network_over_two_clusters() -> None:
     found = api.footprint(api.plan(api.load("besu-two-clusters")))
     east, west = found["east"], found["west"]
     # four validators and a member on two gibibytes each, beside the gateway (and what its chart renders)
-    assert (east.volumes, east.gibibytes, east.balancers) == (5, 10, 1)
-    assert (west.volumes, west.gibibytes, west.balancers) == (1, 2, 1)
+    assert (east.volumes, east.gibibytes, east.balancers) == (5, 250, 1)
+    assert (west.volumes, west.gibibytes, west.balancers) == (1, 50, 1)
     assert east.pods - west.pods == 4
     assert east.jobs > west.jobs > 0
     assert (east.millicores, east.memory) == (5 * 50, 5 * 300 * 10**6)

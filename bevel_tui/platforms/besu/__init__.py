@@ -5,6 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 
 PLATFORM = Platform(
@@ -23,6 +24,13 @@ PLATFORM = Platform(
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
     only_in_volumes={"besu-node": {"tessera": "private payloads that no other participant has"}},
+    volumes={
+        "besu-node": (
+            Volume("storage.size", "ledger"),
+            Volume("tessera.storage.size", "fixed", "tessera"),
+            Volume("tessera.storage.dbSize", "database", "tessera"),
+        ),
+    },
     modules={
         "names": "bevel_tui.platforms.besu.names",
         "adoption": "bevel_tui.platforms.besu.adoption",

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.records.fields import Model
 from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, PlatformSettings
 
@@ -107,6 +108,8 @@ class Platform(PlatformNaming):
     names."""
     vault_ca: bool = False
     """Whether the charts can give pods the CA certificate of the Vault server."""
+    volumes: Mapping[str, Sequence[Volume]] = field(default_factory=dict)
+    """Chart -> its values with the sizes of volumes that a preset can set."""
     storage_alias: str = "storage"
     """The alias of Bevel's StorageClass chart in its charts."""
     requests: Mapping[str, Mapping[str, tuple[int, int]]] = field(default_factory=dict)

@@ -12,6 +12,8 @@ from collections.abc import Sequence
 
 from bevel_tui.platforms.common import container_changes, manifest_builders, pod_policy
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING, remove_binding
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, use_cluster_class
 from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
 from bevel_tui.records.objects import MutableObject, get_spec
 from bevel_tui.records.pod_behaviour import job_container
@@ -211,6 +213,8 @@ def storage_class(chart: Chart, alias: str = "storage") -> MutableObject:
 PATCHES = {
     ACCOUNT_PULL_SECRET: account_pull_secret,
     EXISTING_STORAGE_CLASS: existing_storage_class,
+    EXISTING_BINDING: remove_binding,
+    CLUSTER_CLASS: use_cluster_class,
     **container_changes.PATCHES,
     pod_policy.POD_POLICY: pod_policy.add_pod_policy,
     pod_policy.NO_TRACING: pod_policy.remove_tracing,

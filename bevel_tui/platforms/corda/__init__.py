@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.corda.settings import Corda, CordaRoles
 
 PLATFORM = Platform(
@@ -27,6 +28,10 @@ PLATFORM = Platform(
         "corda-node": {"": "states and transactions"},
     },
     first_chart_versions={"corda-node": (1, 0, 2)},
+    volumes={
+        "corda-node": (Volume("storage.size", "fixed"), Volume("storage.dbSize", "database")),
+        "corda-network-service": (Volume("storage.size", "fixed"),),
+    },
     modules={
         "names": "bevel_tui.platforms.corda.names",
         "adoption": "bevel_tui.platforms.corda.adoption",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import CordaRoles
 
@@ -27,6 +28,9 @@ PLATFORM = Platform(
     only_in_volumes={
         "cenm": {"": "the identity manager and network map databases"},
         "enterprise-node": {"": "states and transactions"},
+    },
+    volumes={
+        "enterprise-node": (Volume("storage.size", "fixed"), Volume("storage.dbSize", "database")),
     },
     modules={
         "names": "bevel_tui.platforms.corda.names",

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.fabric.images import CURRENT_VERSION
 from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
@@ -55,6 +56,11 @@ PLATFORM = Platform(
         "fabric-orderernode": {"": "the channels, if half or more of the orderers are lost"},
     },
     first_chart_versions={"fabric-orderernode": (1, 1, 0), "fabric-peernode": (1, 1, 0)},
+    volumes={
+        "fabric-ca-server": (Volume("storage.size", "fixed"),),
+        "fabric-orderernode": (Volume("storage.size", "ledger"),),
+        "fabric-peernode": (Volume("storage.peer", "ledger"), Volume("storage.couchdb", "database")),
+    },
     modules={
         "names": "bevel_tui.platforms.fabric.names",
         "adoption": "bevel_tui.platforms.fabric.adoption",

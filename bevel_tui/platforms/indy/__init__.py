@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.platform import Platform, share
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.indy.settings import Indy, IndyRoles
 
 
@@ -37,6 +38,9 @@ PLATFORM = Platform(
     },
     proposed_organizations=("authority", "university", "employer", "agency", "registry"),
     first_chart_versions={"indy-node": (1, 0, 1)},
+    volumes={
+        "indy-node": (Volume("storage.data", "ledger"),),
+    },
     modules={
         "names": "bevel_tui.platforms.indy.names",
         "adoption": "bevel_tui.platforms.indy.adoption",

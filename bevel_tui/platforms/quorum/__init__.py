@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.quorum.genesis import refusal
 
@@ -22,6 +23,13 @@ PLATFORM = Platform(
     requests={"quorum-node": {"tessera": (50, 10**9), "": (100, 10**9)}},
     only_in_volumes={"quorum-node": {"tessera": "private payloads that no other participant has"}},
     genesis_refusal=refusal,
+    volumes={
+        "quorum-node": (
+            Volume("storage.size", "ledger"),
+            Volume("tessera.storage.size", "fixed", "tessera"),
+            Volume("tessera.storage.dbSize", "database", "tessera"),
+        ),
+    },
     modules={
         "names": "bevel_tui.platforms.quorum.names",
         "adoption": "bevel_tui.platforms.quorum.adoption",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform, share
+from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.substrate.genesis import refusal
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles
 
@@ -28,6 +29,9 @@ PLATFORM = Platform(
     steady_blocks=True,
     shell_question=("system_health", "[]"),
     genesis_refusal=refusal,
+    volumes={
+        "substrate-node": (Volume("storage.size", "ledger"),),
+    },
     modules={
         "names": "bevel_tui.platforms.substrate.names",
         "adoption": "bevel_tui.platforms.substrate.adoption",

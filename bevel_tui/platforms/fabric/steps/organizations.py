@@ -9,6 +9,7 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.shared_names import cluster_key, storage_class
 from bevel_tui.platforms.common.step_ids import dns_step_id
+from bevel_tui.platforms.common.volumes import uses_cluster_class
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE, fullname
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
@@ -48,6 +49,8 @@ def shares_storage_class(network: Network, organization: Organization, peer: str
     The class is cluster-scoped and belongs to one release. A second peer0 in a cluster is installed with
     storage.enabled=false and uses the first one's class.
     """
+    if uses_cluster_class(network, network.cluster(organization.cluster)):
+        return None
     key = cluster_key(network.cluster(organization.cluster))
     for earlier_organization in network.organizations:
         if earlier_organization.name == organization.name:
