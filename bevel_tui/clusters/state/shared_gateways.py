@@ -139,13 +139,14 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
     }
     if not other_releases:
         return step
-    # The owner's values are the basis, so that every network finds the release as planned. Ports and names of all
+    # The owner's chart and values are the basis, so that every network finds the release as planned. Ports and names of all
     # networks are added.
     base = other_releases.get(shared.owner(step, network), step)
     values: Any = base.values
     for release_step in (step, *other_releases.values()):
         values = merge_ports_and_names(values, release_step.values)
-    return replace(step, values=values)
+    form = {name: getattr(base, name) for name in ("chart_version", "patches", "expects", "earlier")}
+    return replace(step, values=values, **form)
 
 
 def merge_ports_and_names(base: Any, more: Any) -> Any:
@@ -247,11 +248,7 @@ def _find_conflicts(own_steps: Iterable[Step], neighbour: Neighbour) -> list[str
                 one_place = step.namespace == other_release.namespace and {step.origin, other_release.origin} == {
                     "gateways"
                 }
-                same = (step.release, step.chart, step.chart_version) == (
-                    other_release.release,
-                    other_release.chart,
-                    other_release.chart_version,
-                )
+                same = (step.release, step.chart) == (other_release.release, other_release.chart)
                 if one_place and not same and step.id.rpartition("/")[2] == other_release.id.rpartition("/")[2]:
                     conflicts.append(
                         f"network {name} has {other_release.chart} {other_release.chart_version} in namespace "
