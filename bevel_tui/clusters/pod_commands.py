@@ -11,8 +11,8 @@ from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.probe_pod import PodRefused, log_of, needed_rights
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
+from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
-from bevel_tui.platforms.common.shared_chart_values import placement_values
 from bevel_tui.reachability.probe_pod.job import ROLE, START
 from bevel_tui.records.restricted_job import SCRATCH, restricted_job
 from bevel_tui.records.shell import kubectl
@@ -62,9 +62,7 @@ class ClusterPods:
             return PodAnswer(refused=f"cluster {command.cluster} is not responding: {error.message}")
 
     def _build_job(self, name: str, command: PodCommand) -> dict[str, Any]:
-        registry = self._network.registry
-        pull = {"imagePullSecrets": [{"name": registry.pull_secret}]} if registry is not None else {}
-        return restricted_job(
+        job = restricted_job(
             name,
             command.namespace,
             {**network_labels(self._network.name), ROLE: command.role},
@@ -76,5 +74,5 @@ class ClusterPods:
             memory=command.memory,
             deadline=int(START) + command.seconds,
             volumes=(SCRATCH, *command.mounts),
-            pod={**(placement_values(self._network) or {}), **pull},
         )
+        return apply_to_job(self._network, command.cluster, job)

@@ -22,8 +22,8 @@ from bevel_tui.diagnosis.relations import autoscaling
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import has_exited_successfully
 from bevel_tui.network.model import Network
+from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.shared_chart_values import placement_values
 from bevel_tui.reachability.probe_pod.cluster_paths import Look
 from bevel_tui.reachability.probe_pod.job import CONTAINER, ROLE, ROLE_PROBE, START, job, longest_duration
 from bevel_tui.reachability.probe_pod.script import Question, read
@@ -43,12 +43,10 @@ _LINES = 5000
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """The settings of the probe's pod. It runs in a namespace of the ledger, so that the same quotas and
+    """The place of the probe's pod. It runs in a namespace of the ledger, so that the same quotas and
     NetworkPolicies apply."""
 
     namespace: str
-    pull_secret: str | None = None
-    placement: Mapping[str, Any] | None = None
 
 
 def needed_rights(namespace: str) -> frozenset[Need]:
@@ -63,14 +61,10 @@ def needed_rights(namespace: str) -> frozenset[Need]:
 
 
 def place_in(network: Network, cluster: str) -> Place | None:
-    """The settings for a pod in the namespace of this operator's first organization in a cluster. None without such
+    """The namespace of this operator's first organization in a cluster. None without such
     an organization."""
     ours = [o for o in network.organizations if o.cluster == cluster and o.managed]
-    if not ours:
-        return None
-    registry = network.registry
-    secret = None if registry is None else registry.pull_secret
-    return Place(namespace_of(network, ours[0]), secret, placement_values(network))
+    return Place(namespace_of(network, ours[0])) if ours else None
 
 
 class PodRefused(Exception):  # noqa: N818 - named after the event
@@ -102,10 +96,9 @@ async def run_probe(
     name = f"bevel-tui-probe-{secrets.token_hex(4)}"
     ref = ObjectRef("batch/v1", "Job", name, place.namespace)
     labels = network_labels(network.name)
-    body = job(
-        name, place.namespace, labels, network.probe_image, questions,
-        timeout=patience, pull_secret=place.pull_secret, placement=place.placement,
-    )  # fmt: skip
+    body = apply_to_job(
+        network, access.name, job(name, place.namespace, labels, network.probe_image, questions, timeout=patience)
+    )
     try:
         denied = await find_missing_rights(access.client, needed_rights(place.namespace))
         if denied:

@@ -21,6 +21,7 @@ from bevel_tui.helm.placement_patch import pod_placement
 from bevel_tui.helm.source_chart import SourceChart
 from bevel_tui.helm.subcharts import normalise
 from bevel_tui.platforms.common import shared_charts
+from bevel_tui.platforms.common.pod_policy import POD_POLICY
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.chart_files import Tree, UnexpectedError, pack, read_metadata
@@ -33,7 +34,8 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
     Raises BevelError(CHART_RENDER) if a patch does not fit, KeyError if unknown.
     """
     patched = dict(tree)
-    for name in names:
+    # the pod policy is last, so that it sees the pods that other patches add or change
+    for name in sorted(names, key=lambda name: name == POD_POLICY):
         try:
             patched = patches()[name](patched)
         except UnexpectedError as error:
@@ -102,4 +104,5 @@ def corrected_content(chart: SourceChart, patches: Sequence[str]) -> Tree:
         tree = default_digits(normalise(chart.tree))
     except ValueError as error:
         raise BevelError(Code.CHART_RENDER, f"Chart {chart.name} {chart.version} of {chart.source}: {error}") from None
-    return apply_patches(tree, patches) if patches and not chart.stand_in else tree
+    is_generated = chart.stand_in or chart.source == "own"  # from manifests that have the changes already
+    return apply_patches(tree, patches) if patches and not is_generated else tree

@@ -46,6 +46,7 @@ _GROUPS: dict[str, dict[str, Resource]] = {
         "IngressClass": Resource("ingressclasses", False),
         "NetworkPolicy": Resource("networkpolicies"),
     },
+    "policy/v1": {"PodDisruptionBudget": Resource("poddisruptionbudgets")},
     "storage.k8s.io/v1": {"StorageClass": Resource("storageclasses", False)},
     "rbac.authorization.k8s.io/v1": {
         "Role": Resource("roles"),

@@ -1,7 +1,7 @@
 """Resources that a plan needs in each cluster: pods, Jobs, volumes, and requested CPU and memory.
 
-The numbers are counted from the objects that the charts render. Bevel's charts request CPU and memory for their nodes
-only, so the pods without requests are counted too.
+The numbers are counted from the objects that the charts render. Without the pod policy, Bevel's charts request CPU and
+memory for their nodes only, so the pods without requests are counted too.
 """
 
 from __future__ import annotations
@@ -14,8 +14,9 @@ from functools import cache
 
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, WORKLOADS, has_host_path, read_policy
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.objects import Object, get_spec
+from bevel_tui.records.objects import Object, get_pod_spec, get_spec
 from bevel_tui.records.quantities import quantity
 from bevel_tui.records.steps import ReleaseStep
 
@@ -35,7 +36,8 @@ class Footprint:
 
     `pods` run permanently, `jobs` end. `storage` is the sum of all claims in bytes. `balancers` counts Services of type
     LoadBalancer. `millicores` and `memory` (bytes) are the requests of the permanent pods, and `silent` is the number
-    of those without requests.
+    of those without requests. `unrestricted` counts the ledger's releases with pods that Pod Security ``restricted``
+    refuses, and `privileged` its pods that ``baseline`` refuses too.
     """
 
     releases: int = 0
@@ -47,10 +49,17 @@ class Footprint:
     millicores: int = 0
     memory: int = 0
     silent: int = 0
+    unrestricted: int = 0
+    privileged: int = 0
 
     def __add__(self, other: Footprint) -> Footprint:
         """Return the sum of two footprints."""
         return Footprint(*(getattr(self, f.name) + getattr(other, f.name) for f in fields(self)))
+
+    @property
+    def security_level(self) -> str:
+        """Return the strictest Pod Security level that admits the pods in the ledger's namespaces."""
+        return "privileged" if self.privileged else "baseline" if self.unrestricted else "restricted"
 
     @property
     def gibibytes(self) -> int:
@@ -61,13 +70,13 @@ class Footprint:
 def footprint(plan: Plan) -> Mapping[str, Footprint]:
     """Return the footprint of every cluster of the plan, by cluster name."""
     fixed_size_charts = {chart for record in PLATFORMS.values() for chart in record.fixed_size_charts}
-    fixed_counts: dict[str, list[tuple[str, int]]] = {}
+    fixed_counts: dict[tuple[str, str], list[tuple[str, int]]] = {}
     totals: dict[str, Counter[str]] = {cluster: Counter() for cluster in plan.clusters}
     for step in plan.steps:
         if isinstance(step, ReleaseStep) and step.managed:
-            counts = fixed_counts.get(step.chart) or list(_count_release(step))
+            counts = fixed_counts.get((step.cluster, step.chart)) or list(_count_release(step))
             if step.chart in fixed_size_charts:
-                fixed_counts[step.chart] = counts
+                fixed_counts[step.cluster, step.chart] = counts
             for key, number in counts:
                 totals[step.cluster][key] += number
     return {cluster: Footprint(**cluster_totals) for cluster, cluster_totals in totals.items()}
@@ -77,12 +86,19 @@ def _count_release(step: ReleaseStep) -> Iterator[tuple[str, int]]:
     """Yield fields of `Footprint`, each with a number to add."""
     yield "releases", 1
     kinds = [item.ref.kind for item in step.expects]
+    rules = read_policy(step.values).get("rules", ())
+    if step.organization and any(kind in WORKLOADS for kind in kinds):
+        yield "unrestricted", not rules or any("security" not in rule for rule in rules)
     if _COUNTED_BY_KIND.issuperset(kinds):
         yield "jobs", kinds.count("Job")
         return
     for manifest in manifests(step):
         yield from _count_objects(manifest)
-        yield from _sum_requests(step.chart, manifest)
+        if manifest["kind"] in LONG_RUNNING:
+            yield from _sum_requests(
+                step.chart, manifest, is_sized=any("resources" in rule for rule in rules if not rule["job"])
+            )
+            yield "privileged", bool(step.organization) and has_host_path(get_pod_spec(manifest))
 
 
 def _count_objects(manifest: Object) -> Iterator[tuple[str, int]]:
@@ -103,13 +119,16 @@ def _count_objects(manifest: Object) -> Iterator[tuple[str, int]]:
         yield "storage", replicas * int(quantity(size))
 
 
-def _sum_requests(chart: str, manifest: Object) -> Iterator[tuple[str, int]]:
-    if manifest["kind"] not in ("StatefulSet", "Deployment", "DaemonSet", "Pod"):
-        return
+def _sum_requests(chart: str, manifest: Object, *, is_sized: bool) -> Iterator[tuple[str, int]]:
+    """`is_sized`: the pod policy has written the requests into the manifest. Otherwise they are the chart's."""
     replicas, chart_requests = int(get_spec(manifest).get("replicas", 1)), requests_by_chart().get(chart, {})
     cores, memory = next(
         (pod_requests for part, pod_requests in chart_requests.items() if part in manifest["metadata"]["name"]), (0, 0)
     )
+    if is_sized:
+        requests = [(one.get("resources") or {}).get("requests", {}) for one in get_pod_spec(manifest)["containers"]]
+        cores = int(1000 * sum(quantity(amounts.get("cpu", 0)) for amounts in requests)) or cores
+        memory = int(sum(quantity(amounts.get("memory", 0)) for amounts in requests)) or memory
     yield "millicores", replicas * cores
     yield "memory", replicas * memory
     yield "silent", 0 if memory else replicas

@@ -35,4 +35,6 @@ def list_requirements(footprints: Mapping[str, Footprint]) -> Iterator[str]:
             facts.append(f"{plural(footprint.volumes, 'volume')} with {footprint.gibibytes} GiB")
         if footprint.balancers:
             facts.append(plural(footprint.balancers, "load balancer"))
+        if footprint.pods:
+            facts.append(f"Pod Security level {footprint.security_level}")
         yield f"{cluster:<{width}}  {'; '.join(facts)}"

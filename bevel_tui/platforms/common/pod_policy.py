@@ -1,9 +1,12 @@
-"""The pod policy: which containers get a ServiceAccount token, and which get passwords from Secrets.
+"""The pod policy: one patch that gives every pod of every chart its token, passwords, images, resources and security.
 
-Bevel's charts run all pods of a namespace under one ServiceAccount that can read every Secret, and take passwords as
-plain values. One patch corrects this for all charts. It changes the objects that a template renders, not the text of
-the template, so it does not depend on how a chart is written. `pod_policy.tpl` does this inside Helm, and
-`change_manifest` does the same for placeholder charts.
+The patch changes the objects that a template renders, not the text of the template, so it does not depend on how a
+chart is written. `pod_policy.tpl` does this inside Helm, so that exported charts need no post-renderer.
+`change_manifest` does the same for placeholder charts, generated charts and the Jobs that bevel-tui starts itself.
+
+Both read ``global.podPolicy``. Planners put tokens and passwords there (`apply_pod_policy`), because Bevel's charts
+give every pod a token that can read all Secrets, and take passwords as plain values. `plan.pod_settings` adds
+``rules`` for the whole plan. A workload gets the first rule whose ``job`` and ``prefix`` fit its kind and name.
 """
 
 from __future__ import annotations
@@ -23,8 +26,16 @@ POD_POLICY = "pod-policy"
 NO_TRACING = "no-tracing"
 
 
-_LONG_RUNNING = ("StatefulSet", "Deployment")
-_WORKLOAD = re.compile(r"^kind: *(?:StatefulSet|Deployment|Job)\s*$", re.MULTILINE)
+LONG_RUNNING = ("StatefulSet", "Deployment", "DaemonSet")
+WORKLOADS = (*LONG_RUNNING, "Job")
+#: in YAML, and in the JSON of charts that are generated from a file of manifests
+_WORKLOAD = re.compile(rf'^(?:kind| "kind"): *"?(?:{"|".join(WORKLOADS)})"?,?\s*$', re.MULTILINE)
+
+#: the label with the role of a node's pod, by which budgets, NetworkPolicies and spread constraints select it
+NODE_ROLE = "bevel-tui.dev/node-role"
+#: names of containers, as in pod_policy.tpl. The main container of a pod is the first one that is neither of these
+_DATABASES, _HELPERS = ("couchdb", "mysql-db", "database", "mongodb"), ("cli", "init-networkmap")
+_USER_FIELDS = ("runAsUser", "runAsGroup", "runAsNonRoot", "fsGroup", "privileged")
 
 #: the files that Kubernetes mounts into every container by default
 _TOKEN_VOLUME: Object = {
@@ -78,22 +89,63 @@ def apply_pod_policy(
     policy: dict[str, Any] = {"variables": variables} if variables else {}
     if token_for:
         policy["token"] = {"initContainers": list(token_for), "volume": _TOKEN_VOLUME, "mount": _TOKEN_MOUNT}
-    values = (
-        {**step.values, "global": {**step.values.get("global", {}), "podPolicy": policy}} if policy else step.values
-    )
+    values = extend_policy(step.values, **policy) if policy else step.values
     return replace(
         step, values=values, patches=step.patches if POD_POLICY in step.patches else (*step.patches, POD_POLICY)
     )
 
 
+def read_policy(values: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the pod policy in the values of a release. Empty if it has none."""
+    policy: Mapping[str, Any] = (values.get("global") or {}).get("podPolicy") or {}
+    return policy
+
+
+def extend_policy(values: Mapping[str, Any], **entries: Any) -> dict[str, Any]:
+    """Return the values of a release with more entries in its pod policy."""
+    return {**values, "global": {**values.get("global", {}), "podPolicy": {**read_policy(values), **entries}}}
+
+
+def exempt_from_mirror(step: ReleaseStep, repository: str) -> ReleaseStep:
+    """Return the step for an image that bevel-tui pushes itself, so that no mirror has it. `repository` has no tag."""
+    return replace(step, values=extend_policy(step.values, keptImage=split_image(qualify_image(repository))[0]))
+
+
+def split_image(image: str) -> tuple[str, str]:
+    """Return the repository of an image, and its tag and digest with their separators."""
+    repository = re.sub(r"(:[^/@]+)?(@.+)?$", "", image)
+    return repository, image.removeprefix(repository)
+
+
+def qualify_image(image: str) -> str:
+    """Return an image's name with its registry, by Docker's rule. CRI-O refuses names without one."""
+    host, _, path = image.partition("/")
+    if not path or not re.search(r"[.:]|^localhost$", host):
+        host, path = "docker.io", image
+    return f"{host}/library/{path}" if host == "docker.io" and "/" not in path else f"{host}/{path}"
+
+
+def choose_image(image: str, images: Mapping[str, Any], kept_image: str = "") -> str:
+    """Return the image that a pod gets in place of its chart's. `images` is that entry of a rule."""
+    repository, version = split_image(qualify_image(image))
+    version = version or ":latest"
+    replacements = images.get("replacements", {})
+    if replacement := replacements.get(repository + version) or replacements.get(repository):
+        return str(replacement if split_image(replacement)[1] else replacement + version)
+    is_kept = repository == kept_image or f"{repository}/".startswith(tuple(images.get("kept", ())))
+    if "mirror" in images and not is_kept:
+        repository = f"{images['mirror']}/{repository.replace(':', '-').lower()}"
+    return repository + version
+
+
 def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
-    """Return an object of a placeholder chart as the patch would change it. `values` are those of its release."""
-    if manifest["kind"] not in (*_LONG_RUNNING, "Job"):
+    """Return an object as the patch would change it. `values` are those of its release."""
+    if manifest["kind"] not in WORKLOADS:
         return manifest
-    policy = values.get("global", {}).get("podPolicy", {})
+    policy, is_job = read_policy(values), manifest["kind"] == "Job"
     changed: MutableObject = copy.deepcopy(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
-    for container in (*(pod.get("initContainers") or ()), *pod["containers"]):
+    for container in _list_containers(pod):
         variables = policy.get("variables", {}).get(container["name"])
         if variables:
             names = {variable["name"] for variable in variables}
@@ -101,25 +153,94 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
                 *variables,
                 *(variable for variable in container.get("env") or () if variable["name"] not in names),
             ]
-    if manifest["kind"] in _LONG_RUNNING:
-        pod["automountServiceAccountToken"] = False
-        token = policy.get("token", {})
-        holders = [
-            container
-            for container in pod.get("initContainers") or ()
-            if container["name"] in token.get("initContainers", ())
-        ]
-        for container in holders:
-            container["volumeMounts"] = [*(container.get("volumeMounts") or ()), token["mount"]]
-        if holders:
-            pod["volumes"] = [*(pod.get("volumes") or ()), token["volume"]]
+    if not is_job and not policy.get("keepsToken"):
+        _remove_token(pod, policy.get("token", {}))
+    for rule in policy.get("rules", ()):
+        if rule["job"] == is_job and changed["metadata"]["name"].startswith(rule.get("prefix", "")):
+            _apply_rule(changed, copy.deepcopy(rule), policy.get("keptImage", ""))
+            break
     return changed
+
+
+def _list_containers(pod: MutableObject) -> list[MutableObject]:
+    return [*(pod.get("initContainers") or ()), *pod["containers"]]
+
+
+def _remove_token(pod: MutableObject, token: Object) -> None:
+    pod["automountServiceAccountToken"] = False
+    holders = [one for one in pod.get("initContainers") or () if one["name"] in token.get("initContainers", ())]
+    for container in holders:
+        container["volumeMounts"] = [*(container.get("volumeMounts") or ()), token["mount"]]
+    if holders:
+        pod["volumes"] = [*(pod.get("volumes") or ()), token["volume"]]
+
+
+def _apply_rule(workload: MutableObject, rule: Object, kept_image: str) -> None:
+    template = workload["spec"]["template"]
+    pod, metadata = template["spec"], template.get("metadata") or {}
+    main = next((one["name"] for one in pod["containers"] if one["name"] not in (*_DATABASES, *_HELPERS)), None)
+    if "labels" in rule:  # the chart's own labels win, because its selectors use them
+        for owner in (workload["metadata"], metadata):
+            owner["labels"] = {**rule["labels"], **(owner.get("labels") or {})}
+    if "annotations" in rule:
+        metadata["annotations"] = {**(metadata.get("annotations") or {}), **rule["annotations"]}
+    if "node" in rule and main is not None:
+        metadata["labels"] = {**(metadata.get("labels") or {}), **rule["node"]["labels"]}
+        pod.update(rule["node"].get("spec", {}))
+    if metadata:
+        template["metadata"] = metadata
+    pod.update(rule.get("spec", {}))
+    if "pullSecret" in rule:
+        others = [
+            one for one in pod.get("imagePullSecrets") or () if one.get("name") not in (None, "", rule["pullSecret"])
+        ]
+        pod["imagePullSecrets"] = [{"name": rule["pullSecret"]}, *others]
+    # a pod with a folder of its node, such as the Docker socket, needs root for it
+    is_restricted = "security" in rule and not has_host_path(pod)
+    if is_restricted:
+        pod["securityContext"] = _merge_security(pod, rule["security"]["pod"])
+    sizes = rule.get("resources", {})
+    for container in _list_containers(pod):
+        if "images" in rule:
+            container["image"] = choose_image(container["image"], rule["images"], kept_image)
+        if is_restricted:
+            container["securityContext"] = _merge_security(container, rule["security"]["container"])
+        if "default" in sizes and not _has_all_resources(container):
+            container["resources"] = copy.deepcopy(sizes["default"])
+        purpose = "main" if container["name"] == main else "database" if container["name"] in _DATABASES else ""
+        if purpose in sizes:
+            container["resources"] = _replace_amounts(container.get("resources") or {}, sizes[purpose])
+
+
+def has_host_path(pod: Object) -> bool:
+    """Whether a pod mounts a folder of its node, which only the Pod Security level ``privileged`` admits."""
+    return any("hostPath" in volume for volume in pod.get("volumes") or ())
+
+
+def _merge_security(owner: Object, context: Object) -> MutableObject:
+    own_context = owner.get("securityContext") or {}
+    return {**{key: value for key, value in own_context.items() if key not in _USER_FIELDS}, **context}
+
+
+def _has_all_resources(container: Object) -> bool:
+    amounts = container.get("resources") or {}
+    return all((amounts.get(bound) or {}).get(name) for bound in ("requests", "limits") for name in ("cpu", "memory"))
+
+
+def _replace_amounts(own: Object, stated: Object) -> MutableObject:
+    """Replace both the request and the limit of each stated resource, so that no request exceeds its limit."""
+    names = {name for amounts in stated.values() for name in amounts}
+    return {
+        bound: {
+            **{name: amount for name, amount in (own.get(bound) or {}).items() if name not in names},
+            **stated.get(bound, {}),
+        }
+        for bound in ("requests", "limits")
+    }
 
 
 def add_pod_policy(tree: Tree) -> Tree:
     """Pass the output of every template with a workload through `pod_policy.tpl`."""
-    if any(text.startswith("{\n") for text in templates(tree).values()):
-        return tree  # a chart of bevel-tui, generated as JSON from the results of `change_manifest`
     patched = dict(tree)
     for path, text in templates(tree).items():
         if _WORKLOAD.search(text):

@@ -29,11 +29,8 @@ def job(
     questions: Sequence[Question],
     *,
     timeout: float,
-    pull_secret: str | None = None,
-    placement: Mapping[str, Any] | None = None,
 ) -> dict[str, Any]:
-    """The Job as JSON. `timeout` is seconds for one connection; `placement` goes into the pod's spec as it is."""
-    secrets = {"imagePullSecrets": [{"name": pull_secret}]} if pull_secret else {}
+    """The Job as JSON. `timeout` is seconds for one connection."""
     return restricted_job(
         name,
         namespace,
@@ -45,5 +42,4 @@ def job(
         environment={"PROBE_TIMEOUT": str(max(1, round(timeout)))},
         memory="64Mi",
         deadline=int(START + longest_duration(questions, timeout)) + 1,
-        pod={**(placement or {}), **secrets},
     )

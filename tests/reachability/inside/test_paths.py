@@ -210,9 +210,7 @@ def test_pod_tries_each_port_and_certificate_once():
 
 def test_probe_job_meets_pod_security_restricted():
     asked = [Question("a.test", (("tcp", 1),))] * 33
-    made = job(
-        "n", "ns", {"a": "b"}, "image", asked, timeout=5, pull_secret="regcred", placement={"nodeSelector": {"k": "v"}}
-    )
+    made = job("n", "ns", {"a": "b"}, "image", asked, timeout=5)
     spec = made["spec"]["template"]["spec"]
     (container,) = spec["containers"]
     assert made["spec"]["backoffLimit"] == 0
@@ -224,7 +222,6 @@ def test_probe_job_meets_pod_security_restricted():
     assert not container["securityContext"]["allowPrivilegeEscalation"]
     assert not spec["automountServiceAccountToken"]
     assert set(container["resources"]["limits"]) == set(container["resources"]["requests"]) == {"cpu", "memory"}
-    assert (spec["imagePullSecrets"], spec["nodeSelector"]) == ([{"name": "regcred"}], {"k": "v"})
 
 
 def node(cluster: str, name: str, genesis: str | None = "0xaa", chain: str = "1337") -> CheckResult:

@@ -1,0 +1,115 @@
+"""Rules for the settings of pods: what has no effect, and chart values that would break what bevel-tui relies on."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.pods import PUBLIC_REGISTRIES, Pods, PodSettings
+from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+
+#: the names of refused values at any depth, and what to do instead
+_REFUSED_VALUES = {
+    r"global|(full)?nameOverride|namespace(Override)?|serviceAccount(Name)?": "bevel-tui finds the objects by their names",
+    r"images?|imagePullSecrets": "use `images`, `mirror` or `pull_secret`",
+    r"resources": "use `resources` or `database_resources`",
+    r"storage(Size|Class)?|persistence": "use `volume`, `database_volume` or clusters[].storage.class",
+    r"nodeSelector|tolerations|affinity|priorityClassName": "use the field of `pods` for it",
+    r"(pod)?securityContext": "the pod policy sets the security context",
+    r"ports?|[a-z0-9]+(?-i:Ports?)": "routes, checks and NetworkPolicies use the charts' ports",
+    r"remove\w*OnDelete": "keys must stay until the data is purged",
+    r"\w*password|privateKey": "a preset must not contain secrets",
+}
+#: labels by which the charts' Services and bevel-tui select pods
+_SELECTING_LABELS = re.compile(r"bevel-tui\.dev/.*|(batch\.kubernetes\.io/)?(job-name|controller-uid)")
+
+
+def _list_pods(network: Network) -> Iterator[tuple[YamlPath, Pods]]:
+    yield ("pods",), network.pods
+    for index, cluster in enumerate(network.clusters):
+        yield ("clusters", index, "pods"), cluster.pods
+
+
+def _list_places(network: Network) -> Iterator[tuple[YamlPath, PodSettings]]:
+    for path, pods in _list_pods(network):
+        yield path, pods
+        yield from (((*path, "roles", role), settings) for role, settings in pods.roles.items())
+
+
+def check_roles(network: Network) -> Iterator[Problem]:
+    """Settings for a role that the network lacks have no effect."""
+    stated_roles = [((*path, "roles", role), role) for path, pods in _list_pods(network) for role in pods.roles]
+    if not stated_roles:
+        return
+    roles = {*find_roles(network).values(), "job"}
+    roles |= {"tessera"} if getattr(network.platform, "transaction_manager", None) == "tessera" else set()
+    roles |= {"gateway"} if network.gateway.type != "none" else set()
+    roles |= {"external-dns"} if network.dns.external_dns is not None else set()
+    for path, role in stated_roles:
+        if role not in roles:
+            message = f"the network has no pods with the role {role}; its roles are {', '.join(sorted(roles))}"
+            yield warning("role-unused", path, message)
+
+
+def check_values(network: Network) -> Iterator[Problem]:
+    """Chart values must not change what bevel-tui relies on."""
+    for path, pods in _list_pods(network):
+        for role, settings in pods.roles.items():
+            values_path = (*path, "roles", role, "values")
+            if settings.values and role in ("job", "tessera"):
+                message = f"the role {role} has no chart of its own; use the values of the node's role"
+                yield error("values-refused", values_path, message)
+            else:
+                yield from _refuse_values(values_path, settings.values)
+
+
+def _refuse_values(path: YamlPath, values: Mapping[str, Any]) -> Iterator[Problem]:
+    for key, value in values.items():
+        reasons = [reason for names, reason in _REFUSED_VALUES.items() if re.fullmatch(names, str(key), re.IGNORECASE)]
+        if reasons:
+            yield error("values-refused", (*path, key), f"this value cannot be set: {reasons[0]}")
+        elif value is None:
+            yield error("values-refused", (*path, key), "is empty, which would delete the chart's default")
+        elif isinstance(value, Mapping):
+            yield from _refuse_values((*path, key), value)
+
+
+def check_labels(network: Network) -> Iterator[Problem]:
+    """Labels must not change which pods a Job or a policy selects."""
+    for path, settings in _list_places(network):
+        for key in filter(_SELECTING_LABELS.fullmatch, settings.labels):
+            yield error("label-reserved", (*path, "labels", key), "this label is reserved; choose another key")
+
+
+def check_platform(network: Network) -> Iterator[Problem]:
+    """Only some platforms have policies and budgets. Adopted organizations keep their pods."""
+    record = platform(network.platform.type)
+    adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
+    for path, pods in _list_pods(network):
+        for field in ("network_policy", "disruption_budget"):
+            if record.pod_defaults is None and getattr(pods, field):
+                yield error("pod-policy-platform", (*path, field), f"is not available for {record.title}")
+        if adopted and pods != Pods():
+            message = f"`pods` does not change the releases of adopted organizations ({', '.join(adopted)})"
+            yield warning("pods-adopted", path, message)
+
+
+def check_mirror(network: Network) -> Iterator[Problem]:
+    """A login to a private registry moves no image."""
+    server = network.registry.server if network.registry else None
+    if server is None or server in PUBLIC_REGISTRIES:
+        return
+    if not any(settings.mirror or settings.images for _, settings in _list_places(network)):
+        yield warning(
+            "registry-without-mirror",
+            ("registry",),
+            "the charts' images come from public registries such as ghcr.io, because `registry` is only a login; "
+            f"to pull them from {server}, set `pods.mirror`",
+        )
+
+
+RULES = (check_roles, check_values, check_labels, check_platform, check_mirror)

@@ -1,0 +1,264 @@
+"""The preset's settings for pods and the defaults of new networks, as rules of the pod policy for the whole plan.
+
+Planners know nothing of this, so no platform, gateway or hook can miss it. With the old defaults, a release keeps its
+values and patches unless `pods` says something about its pods. So a running network restarts nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from functools import cache, partial
+from typing import Any
+
+from bevel_tui.plan.stated_values import add_stated_values
+from bevel_tui.platforms.common import pod_policy
+from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, NODE_ROLE, POD_POLICY, WORKLOADS
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.common.release_steps import build_registry_login
+from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.network import Network, Placement
+from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.pods import (
+    PUBLIC_REGISTRIES,
+    Pods,
+    Resources,
+    Role,
+    RoleSettings,
+    make_resources,
+    merge_resources,
+)
+from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
+
+Rule = dict[str, Any]
+
+#: roles whose charts are not Bevel's. They run in their own namespaces, as the users that their makers chose
+GATEWAY_ROLES = ("gateway", "external-dns")
+#: the user and group of all restricted pods
+_USER = 1000
+
+#: for containers that lack a request or a limit, because a ResourceQuota refuses them
+_SIDECAR = make_resources("10m 32Mi", "500m 512Mi")
+_DEFAULT_RESOURCES: Mapping[Role, Resources] = {
+    "job": make_resources("25m 64Mi", "1 1Gi"),
+    "gateway": make_resources("50m 128Mi", "2 1Gi"),
+}
+
+
+def without_placement(network: Network) -> Network:
+    """Return the network for the planners. They only write `placement` into the releases that may have it already."""
+    is_adopted = any(organization.state == "existing" for organization in network.organizations)
+    if is_adopted or not network.has_current_defaults or network.placement == Placement():
+        return network
+    return network.model_copy(update={"placement": Placement()})
+
+
+def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
+    """Return the steps with the rules for their pods. Raises BevelError(PRESET_INVALID) for refused `values`.
+
+    Releases of adopted organizations stay as they are.
+    """
+    if not network.has_current_defaults and all(place.pods == Pods() for place in (network, *network.clusters)):
+        return list(steps)
+    roles = find_roles(network)
+    list_rules, find_settings = cache(partial(_list_rules, network)), cache(network.pod_settings)
+    changed_steps: list[Step] = []
+    pull_secrets: dict[str, SecretStep] = {}
+    for step in steps:
+        kinds = {item.ref.kind for item in step.expects} if isinstance(step, ReleaseStep) else set()
+        if not isinstance(step, ReleaseStep) or step.decided is not None or kinds.isdisjoint(WORKLOADS):
+            changed_steps.append(step)
+            continue
+        role: Role = "job" if kinds.isdisjoint(LONG_RUNNING) else roles.get(step.id, "job")
+        if step.organization is None:
+            role = "external-dns" if step.id == external_dns_id(step.cluster) else "gateway"
+        has_tessera = role == "member" and any(item.ref.name.startswith("tessera-") for item in step.expects)
+        rules = list_rules(step.cluster, role, has_tessera)
+        changed_step = _add_rules(step, rules) if rules else step
+        if role != "gateway" or step.id == gateway_ready_id(step.cluster):
+            changed_step = add_stated_values(changed_step, role, find_settings(step.cluster, role).values)
+        if role in GATEWAY_ROLES and (secret := _plan_pull_secret(network, step, rules)):
+            pull_secrets[secret.id] = secret
+            changed_step = replace(changed_step, needs=(*step.needs, secret.id))
+        changed_steps.append(changed_step)
+    return [*pull_secrets.values(), *changed_steps]
+
+
+def apply_to_job(network: Network, cluster: str, job: Object, *, as_node: bool = False) -> MutableObject:
+    """Return a Job that bevel-tui starts itself, with the settings of the role ``job``.
+
+    It keeps its user, unless it must run `as_node`, like a restricted node. OpenShift chooses all users except root.
+    """
+    rule = _build_rule(network, cluster, "job", is_restricted=as_node)
+    changed_job = dict(pod_policy.change_manifest(job, pod_policy.extend_policy({}, rules=[{"job": True, **rule}])))
+    context = changed_job["spec"]["template"]["spec"].get("securityContext", {})
+    if network.cluster(cluster).provider == "openshift" and context.get("runAsNonRoot"):
+        for key in ("runAsUser", "runAsGroup", "fsGroup"):
+            context.pop(key, None)
+    return changed_job
+
+
+def has_restricted_pods(network: Network) -> bool:
+    """Whether the ledger's pods get the security context for Pod Security ``restricted``."""
+    return network.has_current_defaults and platform(network.platform.type).pod_defaults is not None
+
+
+def is_enabled(network: Network, cluster: str, field: str) -> bool:
+    """Whether a cluster gets the ``network_policy`` or the ``disruption_budget``."""
+    if platform(network.platform.type).pod_defaults is None:
+        return False
+    choices = (
+        getattr(network.cluster(cluster).pods, field),
+        getattr(network.pods, field),
+        network.has_current_defaults,
+    )
+    return next(bool(choice) for choice in choices if choice is not None)
+
+
+def _add_rules(step: ReleaseStep, rules: list[Rule]) -> ReleaseStep:
+    has_policy = POD_POLICY in step.patches
+    return replace(
+        step,
+        values=pod_policy.extend_policy(step.values, rules=rules, **({} if has_policy else {"keepsToken": True})),
+        patches=step.patches if has_policy else (*step.patches, POD_POLICY),
+        # earlier forms lack the rules, which only matters for pods that still run
+        earlier=() if any(item.ref.kind in LONG_RUNNING for item in step.expects) else step.earlier,
+    )
+
+
+def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) -> SecretStep | None:
+    """The registry's pull secret for the namespace of a gateway, if its pods use it."""
+    login, name = build_registry_login(network), network.registry.pull_secret if network.registry else ""
+    if not login or all(rule.get("pullSecret") != name for rule in rules):
+        return None
+    return SecretStep(
+        id=secret_id(step.cluster, str(step.namespace), name),
+        cluster=step.cluster,
+        namespace=step.namespace,
+        managed=step.managed,
+        needs=(namespace_id(step.cluster, str(step.namespace)),),
+        estimate=0.1,
+        name=name,
+        secret_type="kubernetes.io/dockerconfigjson",  # noqa: S106 - a type
+        data=login,
+    )
+
+
+def _list_rules(network: Network, cluster: str, role: Role, has_tessera: bool) -> list[Rule]:
+    """The rules for a release of a role. Empty if the planners have done all that they would do."""
+    rules = list(_build_rules(network, cluster, role, has_tessera))
+    if network.has_current_defaults:
+        return rules
+    clusters = tuple(one.model_copy(update={"pods": Pods()}) for one in network.clusters)
+    plain_network = network.model_copy(update={"pods": Pods(), "clusters": clusters})
+    return [] if rules == list(_build_rules(plain_network, cluster, role, has_tessera)) else rules
+
+
+def _build_rules(network: Network, cluster: str, role: Role, has_tessera: bool) -> Iterator[Rule]:
+    defaults = platform(network.platform.type).pod_defaults
+    is_restricted = has_restricted_pods(network)
+    build_rule = partial(_build_rule, network, cluster)
+    if role in GATEWAY_ROLES:
+        yield from ({"job": is_job, **build_rule(role, is_restricted=False)} for is_job in (False, True))
+        return
+    if has_tessera:
+        yield {"job": False, "prefix": "tessera-", **build_rule("tessera", is_restricted=False)}
+        for prefix in defaults.root_workloads if defaults is not None and is_restricted else ():
+            yield {"job": True, "prefix": prefix, **build_rule("job", is_restricted=False)}
+    if role != "job":
+        yield {"job": False, **build_rule(role, is_restricted=is_restricted)}
+    yield {"job": True, **build_rule("job", is_restricted=is_restricted)}
+
+
+def _build_rule(network: Network, cluster: str, role: Role, *, is_restricted: bool) -> Rule:
+    """The changes for the pods of a role, as `pod_policy` reads them."""
+    settings = network.pod_settings(cluster, role)
+    moves_images = bool(settings.mirror or settings.images)
+    pull_secret = settings.pull_secret
+    if role in GATEWAY_ROLES and not moves_images and network.registry and pull_secret == network.registry.pull_secret:
+        pull_secret = None  # their namespaces have no such Secret
+    spec = {
+        "nodeSelector": settings.node_selector,
+        "tolerations": [toleration.model_dump(exclude_none=True) for toleration in settings.tolerations or ()],
+        "affinity": settings.affinity,
+        "priorityClassName": settings.priority_class,
+    }
+    rule = {
+        "labels": settings.labels,
+        "annotations": settings.annotations,
+        "spec": _without_empty(spec),
+        "pullSecret": pull_secret,
+        "images": _describe_images(network, settings) if moves_images or network.has_current_defaults else None,
+        "resources": _choose_resources(network, role, settings),
+        "security": _build_security(network, cluster) if is_restricted else None,
+        "node": None if role in (*GATEWAY_ROLES, "job") else _describe_node(network, cluster, role),
+    }
+    return _without_empty(rule)
+
+
+def _without_empty(tree: Mapping[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in tree.items() if value}
+
+
+def _describe_images(network: Network, settings: RoleSettings) -> dict[str, Any]:
+    """Images of the user's own registries and replacements are not moved to the mirror."""
+    replacements = {
+        pod_policy.qualify_image(old): pod_policy.qualify_image(new) for old, new in settings.images.items()
+    }
+    images: dict[str, Any] = {"qualified": True, "replacements": replacements}
+    if settings.mirror:
+        hosts = {settings.mirror.partition("/")[0], network.registry.server if network.registry else None}
+        repositories = {pod_policy.split_image(image)[0] for image in replacements.values()}
+        kept = {settings.mirror, *repositories, *(host for host in hosts if host and host not in PUBLIC_REGISTRIES)}
+        images |= {"mirror": settings.mirror, "kept": sorted(f"{prefix}/" for prefix in kept)}
+    return _without_empty(images)
+
+
+def _choose_resources(network: Network, role: Role, settings: RoleSettings) -> dict[str, Any]:
+    defaults = platform(network.platform.type).pod_defaults
+    size = settings.size or ("production" if network.has_current_defaults else None)
+    resources = {"main": settings.resources, "database": settings.database_resources}
+    if defaults is not None and size is not None:
+        resources["default"] = _DEFAULT_RESOURCES.get(role, _SIDECAR)
+        if role in defaults.resources:
+            resources["main"] = merge_resources(defaults.resources[role][size], settings.resources)
+            resources["database"] = merge_resources(defaults.database_resources[size], settings.database_resources)
+        elif settings.resources != Resources():
+            resources["main"] = merge_resources(resources["default"], settings.resources)
+    if role in (*GATEWAY_ROLES, "job"):
+        del resources["database"]
+    return _without_empty({purpose: one.model_dump(exclude_defaults=True) for purpose, one in resources.items()})
+
+
+def _build_security(network: Network, cluster: str) -> dict[str, Any]:
+    """The security contexts for Pod Security ``restricted``. OpenShift refuses a pod that chooses its user."""
+    user = {"runAsUser": _USER, "runAsGroup": _USER, "fsGroup": _USER}
+    return {
+        "pod": {
+            **({} if network.cluster(cluster).provider == "openshift" else user),
+            "runAsNonRoot": True,
+            # otherwise every start changes the group of all files of the ledger
+            "fsGroupChangePolicy": "OnRootMismatch",
+            "seccompProfile": {"type": "RuntimeDefault"},
+        },
+        "container": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
+    }
+
+
+def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, Any] | None:
+    """The label of a node's pod, and its spread. The spread is a preference, so that small clusters take all pods."""
+    labels = {NODE_ROLE: role}
+    if has_restricted_pods(network):
+        constraints = [
+            {
+                "maxSkew": 1,
+                "topologyKey": key,
+                "whenUnsatisfiable": "ScheduleAnyway",
+                "labelSelector": {"matchLabels": labels},
+            }
+            for key in ("kubernetes.io/hostname", "topology.kubernetes.io/zone")
+        ]
+        return {"labels": labels, "spec": {"topologySpreadConstraints": constraints}}
+    is_selected = any(is_enabled(network, cluster, field) for field in ("network_policy", "disruption_budget"))
+    return {"labels": labels} if is_selected else None

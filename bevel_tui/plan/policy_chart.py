@@ -1,0 +1,147 @@
+"""A chart of bevel-tui with the NetworkPolicy and the PodDisruptionBudget of an organization.
+
+Both select pods by the label that the pod policy gives to nodes, so they leave other pods of the namespace alone. They
+have their own release, so that a new member or client restarts no node. There is only one budget, because Kubernetes
+refuses to evict a pod that two budgets select.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from bevel_tui.plan.pod_settings import is_enabled
+from bevel_tui.platforms.common import manifest_builders, release_steps
+from bevel_tui.platforms.common.monitoring import monitoring_chart
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.pod_policy import NODE_ROLE
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.common.step_ids import namespace_id, release_id
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import Object
+from bevel_tui.records.pod_behaviour import describe_pods
+from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
+
+NAME, VERSION = "ledger-policies", "1.0.0"
+behaviours = {NAME: describe_pods(VERSION)}
+
+#: on the pods that bevel-tui starts itself
+_NETWORK_LABEL = "bevel-tui.dev/network"
+_NAMESPACE_LABEL = "kubernetes.io/metadata.name"
+
+
+def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseStep]:
+    """Yield the release of each organization that gets a policy or a budget. `steps` include those of the gateways."""
+    defaults = platform(network.platform.type).pod_defaults
+    if defaults is None:
+        return
+    quorum_role, fewest_nodes = defaults.quorum
+    quorum_ids = {step_id for step_id, role in find_roles(network).items() if role == quorum_role}
+    gateways = {step.cluster: str(step.service.namespace) for step in steps if isinstance(step, AddressStep)}
+    releases: dict[str | None, list[ReleaseStep]] = {}
+    for step in steps:
+        if isinstance(step, ReleaseStep):
+            releases.setdefault(step.organization, []).append(step)
+    for organization in network.organizations:
+        cluster, own_releases = organization.cluster, releases.get(organization.name, [])
+        values: dict[str, Any] = {}
+        if is_enabled(network, cluster, "network_policy"):
+            values["ingress"] = list(_list_ingress_rules(network, organization, own_releases, gateways.get(cluster)))
+        has_quorum_nodes = len(quorum_ids) >= fewest_nodes and any(step.id in quorum_ids for step in own_releases)
+        if has_quorum_nodes and is_enabled(network, cluster, "disruption_budget"):
+            values["budget"] = {"role": quorum_role, "maxUnavailable": 1}
+        if values and organization.state == "new":
+            yield _build_step(network, organization, values)
+
+
+def lift_budget(step: ReleaseStep) -> ReleaseStep:
+    """Return the release with a budget that permits every eviction."""
+    return replace(step, values={**step.values, "budget": {**step.values["budget"], "maxUnavailable": "100%"}})
+
+
+def _build_step(network: Network, organization: Organization, values: dict[str, Any]) -> ReleaseStep:
+    namespace = namespace_of(network, organization)
+    step = ReleaseStep(
+        id=release_id(organization.cluster, namespace, NAME),
+        cluster=organization.cluster,
+        namespace=namespace,
+        organization=organization.name,
+        managed=organization.managed,
+        needs=(namespace_id(organization.cluster, namespace),),
+        release=NAME,
+        chart=NAME,
+        chart_version=VERSION,
+        origin="own",
+        values=values,
+        estimate=0.1,
+        about="who can connect to the nodes, and how many a drain may stop",
+    )
+    return replace(step, expects=release_steps.expected_objects(manifests(step)))
+
+
+def _list_ingress_rules(
+    network: Network, organization: Organization, releases: Sequence[ReleaseStep], gateway_namespace: str | None
+) -> Iterator[Object]:
+    """Admit the own namespace and the probe pod to all ports, clients to the endpoints, and everybody to the metrics."""
+    neighbours = [other for other in network.organizations if other.cluster == organization.cluster]
+    yield {"from": [{"podSelector": {}}]}
+    probe_host = next(other for other in neighbours if other.managed == organization.managed)
+    if probe_host is not organization:
+        probe_pods = {"podSelector": {"matchLabels": {_NETWORK_LABEL: network.name}}}
+        yield {"from": [{**_select_namespaces([namespace_of(network, probe_host)]), **probe_pods}]}
+
+    endpoints = [endpoint for step in releases for endpoint in step.endpoints]
+    ports = _list_ports({_read_port(endpoint) for endpoint in endpoints})
+    # nodes discover each other at the same port
+    ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
+    stated_clients = network.cluster(organization.cluster).pods.client_namespaces
+    clients = network.pods.client_namespaces if stated_clients is None else stated_clients
+    if ports and clients is None and not any(endpoint.exposed for endpoint in endpoints):
+        yield {"from": [{"namespaceSelector": {}}], "ports": ports}
+    elif ports:
+        namespaces = {*(namespace_of(network, other) for other in neighbours), *(clients or ())}
+        yield {"from": [_select_namespaces(sorted({*namespaces, *filter(None, [gateway_namespace])}))], "ports": ports}
+
+    for step in releases:
+        if step.release == monitoring_chart.RELEASE:  # the preset does not say where Prometheus runs
+            metrics_ports = {target["port"] for target in step.values["targets"]}
+            yield {"from": [{"namespaceSelector": {}}], "ports": _list_ports(metrics_ports)}
+
+
+def _read_port(endpoint: Endpoint) -> int:
+    """The port of an endpoint's pods, which is that of its Service in all charts."""
+    return int(endpoint.service.rpartition(":")[2])
+
+
+def _list_ports(numbers: set[int], protocol: str = "TCP") -> list[Object]:
+    return [{"port": number, "protocol": protocol} for number in sorted(numbers)]
+
+
+def _select_namespaces(names: Sequence[str]) -> Object:
+    return {"namespaceSelector": {"matchExpressions": [{"key": _NAMESPACE_LABEL, "operator": "In", "values": names}]}}
+
+
+def manifests(step: ReleaseStep) -> tuple[Object, ...]:
+    """Return all objects of the chart."""
+    metadata = manifest_builders.meta(NAME, str(step.namespace), {"app.kubernetes.io/name": NAME})
+    objects: list[Object] = []
+    if "ingress" in step.values:
+        policy = {
+            "podSelector": {"matchExpressions": [{"key": NODE_ROLE, "operator": "Exists"}]},
+            "policyTypes": ["Ingress"],
+            "ingress": step.values["ingress"],
+        }
+        objects.append(
+            {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": policy}
+        )
+    if "budget" in step.values:
+        budget = {
+            "selector": {"matchLabels": {NODE_ROLE: step.values["budget"]["role"]}},
+            "maxUnavailable": step.values["budget"]["maxUnavailable"],
+            # a node that is not ready is no part of the quorum, and must not block a drain
+            "unhealthyPodEvictionPolicy": "AlwaysAllow",
+        }
+        objects.append({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": budget})
+    return tuple(objects)
