@@ -59,7 +59,9 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
 
     Releases of adopted organizations stay as they are.
     """
-    if not network.has_current_defaults and all(place.pods == Pods() for place in (network, *network.clusters)):
+    if not network.has_current_defaults and all(
+        pods == Pods() for pods in (network.pods, *(one.pods for one in network.clusters))
+    ):
         return list(steps)
     roles = find_roles(network)
     list_rules, find_settings = cache(partial(_list_rules, network)), cache(network.pod_settings)

@@ -238,7 +238,9 @@ def combine_settings(*places: PodSettings | None) -> RoleSettings:
     tree: dict[str, Any] = {}
     resources = database = Resources()
     for place in filter(None, places):
-        tree = merge_trees(tree, place.model_dump(include=set(RoleSettings.model_fields), exclude_defaults=True))
+        tree = merge_trees(
+            tree, place.model_dump(mode="json", include=set(RoleSettings.model_fields), exclude_defaults=True)
+        )
         resources = merge_resources(resources, place.resources)
         database = merge_resources(database, place.database_resources)
     return RoleSettings.model_validate({**tree, "resources": resources, "database_resources": database})
