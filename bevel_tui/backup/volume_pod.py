@@ -19,7 +19,7 @@ from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.exec_streams import CommandFailed, ExecStream
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.shared_chart_values import placement_values
+from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_status
@@ -41,7 +41,13 @@ START = 600.0
 _WAIT = 'n=0; while sleep 20; do set -- /proc/[0-9]*; [ "$#" -gt 1 ] && n=0; n=$((n+1)); [ "$n" -le 3 ] || exit 0; done'
 #: works with GNU tools and with busybox, which has no `find -delete`; `head` gets the size, because servers before
 #: Kubernetes 1.30 cannot signal the end of the input
-FILL = 'find "$2" -mindepth 1 -maxdepth 1 -exec rm -rf {} + && head -c "$1" | tar -xzf - --numeric-owner -C "$2"'
+#: Only root can give the volume's top folder the archive's mode, so other users unpack into a folder of their own
+FILL = (
+    'find "$2" -mindepth 1 -maxdepth 1 -exec rm -rf {} + && to="$2" && '
+    '{ [ "$(id -u)" = 0 ] || { to="$2/.unpacked" && mkdir "$to"; }; } && '
+    'head -c "$1" | tar -xzpf - --numeric-owner -C "$to" && '
+    '{ [ "$to" = "$2" ] || { find "$to" -mindepth 1 -maxdepth 1 -exec mv {} "$2" ";" && rmdir "$to"; }; }'
+)
 
 
 def needed_rights(namespace: str) -> frozenset[Need]:
@@ -94,7 +100,7 @@ async def run_volume_pod(
     """
     name = f"bevel-tui-{ROLE_COPY}-{secrets.token_hex(4)}"
     ref = ObjectRef("batch/v1", "Job", name, namespace)
-    await access.client.create(build_job(name, namespace, network, claims, like))
+    await access.client.create(build_job(name, access.name, namespace, network, claims, like))
     try:
         yield VolumePod(access, namespace, await _wait_for_pod(access, ref))
     except CommandFailed as no:
@@ -161,11 +167,12 @@ async def _watch_for_refusal(access: Access, ref: ObjectRef) -> str:
 
 
 def build_job(
-    name: str, namespace: str, network: Network, claims: Sequence[str], like: Mapping[str, Any]
+    name: str, cluster: str, namespace: str, network: Network, claims: Sequence[str], like: Mapping[str, Any]
 ) -> dict[str, Any]:
     """The Job whose pod mounts the volumes. `like` is as in `run_volume_pod`."""
     labels = {**network_labels(network.name), ROLE: ROLE_COPY}
     scheduling = {key: like[key] for key in ("imagePullSecrets", "nodeSelector", "tolerations") if like.get(key)}
+    as_node = bool((like.get("securityContext") or {}).get("runAsNonRoot")) if like else True
     spec: dict[str, Any] = {
         "restartPolicy": "Never",
         "automountServiceAccountToken": False,
@@ -188,12 +195,8 @@ def build_job(
             }
         ],
         "volumes": [{"name": f"v{i}", "persistentVolumeClaim": {"claimName": c}} for i, c in enumerate(claims)],
-        **(placement_values(network) or {}),
-        **scheduling,
     }
-    if network.registry is not None:
-        spec.setdefault("imagePullSecrets", [{"name": network.registry.pull_secret}])
-    return {
+    job = {
         "apiVersion": "batch/v1",
         "kind": "Job",
         "metadata": {"name": name, "namespace": namespace, "labels": labels},
@@ -203,3 +206,6 @@ def build_job(
             "template": {"metadata": {"labels": labels}, "spec": spec},
         },
     }
+    placed_job = apply_to_job(network, cluster, job, as_node=as_node and has_restricted_pods(network))
+    placed_job["spec"]["template"]["spec"].update(scheduling)  # the volumes may exist only where the node runs
+    return placed_job

@@ -19,6 +19,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.ownership import assign_operators, describe_bundles
+from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
+from bevel_tui.plan.policy_chart import plan_policies
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -67,6 +69,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
         )
     notes = _check_rules(network)
     record = platform(network.platform.type)
+    placed_network, network = network, without_placement(network)
     if past is None:
         declared = list(record.planner().steps(network))
     else:
@@ -81,6 +84,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
     for cluster in network.clusters:
         declared += module.steps(network, cluster, by_cluster[cluster.name])
         declared += external_dns.steps(network, cluster, by_cluster[cluster.name])
+    declared = apply_pod_settings(placed_network, [*declared, *plan_policies(network, declared)])
     declared = without_empty_barriers(network, declared)
     declared = order_lanes(declared)
     declared = add_waits(declared, record.find_early_rule)

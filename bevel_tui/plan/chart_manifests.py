@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from bevel_tui.gateways import registry
+from bevel_tui.plan import policy_chart
 from bevel_tui.platforms.common import container_changes
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, change_manifest
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
@@ -34,6 +35,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     They are complete for charts of origin ``own``, otherwise in reduced form. Raises KeyError for a chart that no
     platform and no gateway of this version installs.
     """
+    if step.chart == policy_chart.NAME:
+        return policy_chart.manifests(step)
     rendered = _find_module(step.chart, step.origin).manifests(step)
     if container_changes.CONTAINER_CHANGES in step.patches:
         rendered = tuple(container_changes.change_manifest(manifest, step.values) for manifest in rendered)
@@ -74,7 +77,7 @@ def _find_module(chart: str, origin: ChartOrigin) -> Charts | GatewayModule:
 @cache
 def behaviours() -> Mapping[str, ChartBehaviour]:
     """Return the pod behaviour of every chart that this version can install, by bare chart name."""
-    table: dict[str, ChartBehaviour] = {}
+    table = dict(policy_chart.behaviours)
     for module in _ledger_charts():
         table.update(module.behaviours)
     for name in registry.MODULES:

@@ -80,7 +80,7 @@ async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | 
     image, pod = await find_job_settings(org)
     host = _ca_host(org.known.ca) if any(isinstance(task, Enrolment) for task in tasks) else ""
     job = org.own.job(new_name(), org.namespace, network_labels(org.network.name), image, tasks, ca_host=host, pod=pod)
-    return org.own.read(await run_job(org.access, job))
+    return org.own.read(await run_job(org.access, org.network, job))
 
 
 def read_dns_names(pem: bytes) -> tuple[str, ...]:

@@ -18,7 +18,7 @@ async def change_ledger_configuration(org: OrganizationRenewal, change: Change) 
     )
     if job is None:
         return ()
-    answers = org.own.read_ledger(await run_job(org.access, job))
+    answers = org.own.read_ledger(await run_job(org.access, org.network, job))
     problems = [f"{name}: {message}" for name, (is_changed, message) in answers.items() if not is_changed]
     if problems:
         raise renewal_error(f"The ledger did not accept a new certificate for {org.organization.name}.", *problems)

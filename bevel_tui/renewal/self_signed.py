@@ -11,12 +11,10 @@ from collections.abc import AsyncGenerator, Iterator, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from typing import Any
 
 from bevel_tui.clusters.connect_clusters import close_connections
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import network_labels
-from bevel_tui.clusters.probe_pod import place_in
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
@@ -98,7 +96,7 @@ async def _write_new_certificate(network: Network, tls_secret: CertificateSecret
     if network.vault is not None:  # after the Secret, because the next run finds there what it has to replace in Vault
         await replace_in_vault(
             tls_secret.access,
-            network.name,
+            network,
             str(tls_secret.ref.namespace),
             tls_secret.own.vault,
             dict(tls_secret.replaced).items(),
@@ -131,16 +129,15 @@ async def _sign_longer_certificate(network: Network, tls_secret: CertificateSecr
         names=tls_secret.lacks,
     )
     whose = f"in Secret {tls_secret.ref.namespace}/{tls_secret.ref.name}"
-    image, pod = _find_job_settings(network, tls_secret.access)
     return (
         await sign_certificates(
             tls_secret.access,
-            network.name,
+            network,
             tls_secret.ref,
             [longer_certificate],
             key=tls_secret.own.key,
-            image=image,
-            pod=pod,
+            image=network.probe_image,
+            pod={},
             whose=whose,
         )
     )[0]
@@ -155,32 +152,22 @@ def _make_common_name(pem: bytes, current_time: datetime) -> str:
     return host[: _NAME - len(day)] + day
 
 
-def _find_job_settings(network: Network, access: Access) -> tuple[str, dict[str, Any]]:
-    """The image of Jobs with openssl, and their pods' settings for scheduling and pulls."""
-    place = place_in(network, access.name)
-    pod: dict[str, Any] = dict(place.placement or {}) if place else {}
-    if place and place.pull_secret:
-        pod["imagePullSecrets"] = [{"name": place.pull_secret}]
-    return network.probe_image, pod
-
-
 async def _check_shown_certificate(network: Network, tls_secret: CertificateSecret) -> None:
     """Check that the server shows its new certificate, if it can be asked. Raises BevelError."""
     from cryptography.hazmat.primitives import hashes
 
     if tls_secret.own.shown_at is None:
         return
-    image, pod = _find_job_settings(network, tls_secret.access)
     job = wait_for_certificate_job.job(
         new_name(),
         str(tls_secret.ref.namespace),
         network_labels(network.name),
-        image,
+        network.probe_image,
         server=tls_secret.own.shown_at,
         fingerprint=parse_certificate(tls_secret.pem).fingerprint(hashes.SHA256()).hex(),
-        pod=pod,
+        pod={},
     )
-    reason = wait_for_certificate_job.read_refusal(await run_job(tls_secret.access, job))
+    reason = wait_for_certificate_job.read_refusal(await run_job(tls_secret.access, network, job))
     if reason is not None:
         raise renewal_error(
             f"{tls_secret.own.shown_at} in namespace {tls_secret.ref.namespace} does not work with its new certificate: {reason}"

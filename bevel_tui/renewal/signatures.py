@@ -7,6 +7,7 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import network_labels
+from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.records.objects import Object, get_pod_spec
@@ -17,7 +18,7 @@ from bevel_tui.renewal.run_job import new_name, run_job
 
 async def sign_certificates(
     access: Access,
-    network: str,
+    network: Network,
     secret: ObjectRef,
     wanted: Sequence[LongerCertificate],
     *,
@@ -33,8 +34,8 @@ async def sign_certificates(
     to_sign = [
         signing_job.SigningRequest(secret.name, key, certificate.to_sign, certificate.digest) for certificate in wanted
     ]
-    job = signing_job.job(new_name(), str(secret.namespace), network_labels(network), image, to_sign, pod)
-    signatures, refusals = signing_job.read(await run_job(access, job))
+    job = signing_job.job(new_name(), str(secret.namespace), network_labels(network.name), image, to_sign, pod)
+    signatures, refusals = signing_job.read(await run_job(access, network, job))
     try:
         return [certificate.signed(signatures[number]) for number, certificate in enumerate(wanted)]
     except (KeyError, ValueError) as error:
@@ -48,7 +49,7 @@ async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertific
     image, pod = await find_job_settings(org)
     secret = ObjectRef("v1", "Secret", org.own.CA_SECRET, org.namespace)
     whose = f"of the {org.organization.name} CA"
-    return await sign_certificates(org.access, org.network.name, secret, wanted, image=image, pod=pod, whose=whose)
+    return await sign_certificates(org.access, org.network, secret, wanted, image=image, pod=pod, whose=whose)
 
 
 async def find_job_settings(org: OrganizationRenewal) -> tuple[str, dict[str, Any]]:

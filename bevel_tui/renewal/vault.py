@@ -9,6 +9,7 @@ from typing import Any
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.kube.client import ApiError
+from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import vault_job
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
@@ -29,11 +30,11 @@ async def write_to_vault(org: OrganizationRenewal, changes: Mapping[str, Mapping
     container, spec = await preparing_container(org)
     entries = org.own.vault_entries(org.known, certificates)
     tasks = [vault_job.setting_task(path, data) for path, data in entries.items()]
-    await _run_vault_job(org.access, org.network.name, org.namespace, tasks, container, spec)
+    await _run_vault_job(org.access, org.network, org.namespace, tasks, container, spec)
 
 
 async def replace_in_vault(
-    access: Access, network: str, namespace: str, path: str, pairs: Iterable[tuple[bytes, bytes]]
+    access: Access, network: Network, namespace: str, path: str, pairs: Iterable[tuple[bytes, bytes]]
 ) -> None:
     """Replace certificates (old and new PEM) in an entry of Vault. `path` is below the organization's prefix. Can be
     repeated. Raises BevelError."""
@@ -43,7 +44,7 @@ async def replace_in_vault(
 
 async def _run_vault_job(
     access: Access,
-    network: str,
+    network: Network,
     namespace: str,
     tasks: Sequence[str],
     container: Mapping[str, Any],
@@ -54,14 +55,14 @@ async def _run_vault_job(
     job = vault_job.job(
         new_name(),
         namespace,
-        network_labels(network),
+        network_labels(network.name),
         str(container["image"]),
         tasks,
         environment={name: environment.get(name, "") for name in vault_job.ENVIRONMENT},
         trust=_find_ca_volume(container, spec),
         pod=select_scheduling(spec, "serviceAccountName"),
     )
-    refused = vault_job.read_refusals(await run_job(access, job))
+    refused = vault_job.read_refusals(await run_job(access, network, job))
     if refused:
         raise renewal_error(f"Vault did not accept the new certificates for namespace {namespace}.", *refused)
 

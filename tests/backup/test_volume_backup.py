@@ -127,7 +127,9 @@ async def refused_without_its_files(empty: Running, backup: Backup, folder: Path
 
 async def killed_restore(empty: Running, backup: Backup) -> None:
     """The Job of a restore that was killed holds the volumes."""
-    job = volume_pod.build_job("left", SPACE, NETWORK, [volume.name for volume in backup.volumes], {})
+    job = volume_pod.build_job(
+        "left", NETWORK.clusters[0].name, SPACE, NETWORK, [volume.name for volume in backup.volumes], {}
+    )
     async with await KubeClient.connect(CONTEXT, str(empty.kubeconfig)) as client:
         await client.create(job)
 

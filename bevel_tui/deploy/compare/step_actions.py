@@ -19,6 +19,7 @@ from bevel_tui.clusters.release_revision import Record
 from bevel_tui.deploy.compare import foreign_releases
 from bevel_tui.deploy.compare.adopted_release_values import KEPT, decide_kept_release, keeps_values
 from bevel_tui.deploy.compare.changed_workloads import changed_workload, is_in_manifest
+from bevel_tui.deploy.compare.finished_jobs import differs_only_in_job_policy, has_unfinished_job
 from bevel_tui.deploy.compare.former_repository import find_installed_form
 from bevel_tui.deploy.decide.decision import NOTHING, Decision
 from bevel_tui.deploy.decide.release_digests import expected_digest
@@ -214,15 +215,18 @@ async def _find_expected_digest(
     """
     if not records or records[-1].status != "deployed":
         return None, ""
-    if step.once and records[-1].network == ctx.shared.owner(step, ctx.plan.network_name):
-        return records[-1].digest, ""  # never upgraded after its installation, regardless of the plan
+    installed, cluster = records[-1], observed[step.cluster]
+    is_permanent = step.once and installed.network == ctx.shared.owner(step, ctx.plan.network_name)
     files = await followed_files(ctx, observed, step)
     if files is None:
-        return None, ""
-    installed = records[-1]
+        return installed.digest if is_permanent else None, ""
     digest, correction = expected_digest(step, located.digest, files, installed.digest)
+    if digest != installed.digest and await differs_only_in_job_policy(ctx, cluster, step, installed, files):
+        return digest if await has_unfinished_job(cluster, step) else installed.digest, ""
+    if is_permanent:
+        return installed.digest, ""  # never upgraded after its Job has run, regardless of the plan
     if digest != installed.digest and installed.digest is not None and not correction:
-        form = await find_installed_form(ctx, observed[step.cluster], step, installed, located, files)
+        form = await find_installed_form(ctx, cluster, step, installed, located, files)
         if form is not None:
             return (digest, form.correction) if form.correction else (installed.digest, "")
     return digest, correction

@@ -20,6 +20,7 @@ from bevel_tui.network.rules import (
     name_conflicts,
     name_lengths,
     organizations,
+    pods,
 )
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.supported_node_versions import CANNOT_START
@@ -40,7 +41,7 @@ _BEFORE: tuple[Rule, ...] = (
 
 def rules_of(platform_name: str) -> tuple[Rule, ...]:
     """The rules for a platform, in the display order of their problems."""
-    return (*_BEFORE, *platform(platform_name).rules().RULES, *dns_vault_charts.RULES, *exposure.RULES)
+    return (*_BEFORE, *platform(platform_name).rules().RULES, *dns_vault_charts.RULES, *exposure.RULES, *pods.RULES)
 
 
 def all_rules() -> tuple[Rule, ...]:
