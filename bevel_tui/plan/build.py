@@ -99,6 +99,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
         endpoints=endpoints,
         notes=(
             *notes,
+            *record.list_notes(network),
             *filter(None, (record.notice, gateway_facts.notice)),
             *describe_bundles(network, declared),
         ),

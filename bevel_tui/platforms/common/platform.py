@@ -75,6 +75,8 @@ class Platform(PlatformNaming):
     """Whether its makers maintain it, and the version that Bevel's charts deploy."""
     notice: str = ""
     """A fact that every plan of this platform shows as a note."""
+    list_notes: Callable[[Network], Sequence[str]] = lambda network: ()
+    """Notes for the plan of a resolved network."""
     settings: type[PlatformSettings]
     new_settings: Callable[[Network], Mapping[str, Any]] = lambda network: {}
     """The values that a new network gets for settings that its preset omits, such as the current version. The keys must

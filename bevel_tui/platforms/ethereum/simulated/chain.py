@@ -108,7 +108,7 @@ class Ledger:
         self.world = world
         self._blocks: dict[str, Blocks] = {}
         self._volumes = NodeVolumes()
-        #: chain -> candidate -> voter -> whether the candidate should be a validator; deleted after the decision
+        #: chain -> candidate -> voter -> whether the candidate should be a validator
         self._votes: dict[str, dict[str, dict[str, bool]]] = {}
         #: chain -> addresses that were voted in (True) or out (False) since the genesis
         self._voted: dict[str, dict[str, bool]] = {}
@@ -118,6 +118,8 @@ class Ledger:
         self._links: tuple[float, dict[str, list[Node]]] = (-1.0, {})
         #: pod UID -> host of a static peer -> its addresses when the node started
         self._resolved: dict[str, dict[str, frozenset[str]]] = {}
+        #: pod UID -> the enodes that admin_addPeer has added to its static peers
+        self._added: dict[str, dict[str, None]] = {}
         world.ledgers[Ledger] = self
         world.rpc = partial(answer, self)
         world.server_started = self.resolve_static_peers
@@ -158,6 +160,7 @@ class Ledger:
             static = tuple(str(entry) for entry in json.loads(files_by_name.get("static-nodes.json", b"[]") or b"[]"))
         except ValueError:
             static = ()
+        static += tuple(self._added.get(pod["metadata"]["uid"], ()))
         genesis = files_by_name["genesis.json"].decode(errors="replace")
         return Node(site, pod, key, genesis, static, files_by_name.get("config.toml", b""))
 
@@ -217,20 +220,31 @@ class Ledger:
         """Count a node's vote. More than half of the validators decide, and the change takes effect at once. (Real
         validators need a few blocks.)
 
-        Votes of other nodes have no effect. Returns False for an invalid address.
+        The vote of another node counts when it has become a validator. Returns False for an invalid address.
         """
         address = candidate.removeprefix("0x").lower()
         if not candidate.startswith("0x") or not re.fullmatch(r"[0-9a-f]{40}", address):
             return False
-        validators = self.current(node.genesis)
-        if node.key.address not in validators or (address in validators) == join:
-            return True
-        votes = self._votes.setdefault(node.chain, {}).setdefault(address, {})
-        votes[node.key.address] = join
-        if sum(vote is join for voter, vote in votes.items() if voter in validators) * 2 > len(validators):
-            self.update(node.genesis)  # count the blocks of the previous validators first
-            self._voted.setdefault(node.chain, {})[address] = join
-            del self._votes[node.chain][address]
+        candidates = self._votes.setdefault(node.chain, {})
+        candidates.setdefault(address, {})[node.key.address] = join
+        for _ in candidates:  # a decision can give another candidate its majority
+            validators = self.current(node.genesis)
+            for other, votes in candidates.items():
+                joins = other not in validators
+                if sum(votes.get(voter) is joins for voter in validators) * 2 > len(validators):
+                    self.update(node.genesis)  # count the blocks of the previous validators first
+                    self._voted.setdefault(node.chain, {})[other] = joins
+                    break
+            else:
+                break
+        return True
+
+    def add_peer(self, node: Node, enode: str) -> bool:
+        """Add a static peer until the node restarts. Returns whether it is new."""
+        if enode in node.static:
+            return False
+        self._added.setdefault(node.pod["metadata"]["uid"], {})[enode] = None
+        self._links = (-1.0, {})
         return True
 
     def chain_id(self, node: Node) -> int:
@@ -329,7 +343,7 @@ class Ledger:
                 peer = nodes.get(peer_key)
                 if peer is None or peer.chain != node.chain or peer_key in links[public]:
                     continue
-                if self._can_dial(node, peer):
+                if self._can_dial(node, peer) and _is_admitted(node, peer):
                     links[public][peer_key], links[peer_key][public] = peer, node
         return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
 
@@ -384,6 +398,14 @@ class Ledger:
         return next((component for component in routes if component is not None), None)
 
 
+def _is_admitted(node: Node, peer: Node) -> bool:
+    """Whether `peer` accepts a connection of `node`. Besu's allowlist reads the present list of static peers."""
+    if b'p2p-interface="127.0.0.1"' not in peer.config:
+        return True
+    listed = peer.site.view.get("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers") or {}
+    return node.key.public in (listed.get("data") or {}).get("static-nodes.json", "")
+
+
 # ---------------------------------------------------------------- JSON-RPC
 
 
@@ -434,6 +456,8 @@ def _call_method(ledger: Ledger, node: Node, method: str, params: list[Any]) -> 
         return []  # simulated contracts emit no events
     if method == "web3_clientVersion":
         return _read_client_version(node)
+    if method == "admin_addPeer" and params:
+        return ledger.add_peer(node, str(params[0]))
     if method in {"admin_peers"}:
         return [{"id": f"0x{peer.key.public}", "name": _read_client_version(peer)} for peer in ledger.peers(node)]
     if method == "admin_nodeInfo" or (method == "net_enode" and node.config):
