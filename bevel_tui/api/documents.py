@@ -65,8 +65,16 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
     from bevel_tui.network.bevel_yaml.read import read_network_yaml
     from bevel_tui.network.load import read_text
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
+    from bevel_tui.records.errors import BevelError
 
-    options = replace(options or Options(), exists=lambda name: Path(name).expanduser().exists())
+    def read_file(name: str) -> str | None:
+        try:
+            file = path.parent / Path(name).expanduser()
+            return read_text(file) if file.is_file() else None
+        except (BevelError, OSError, RuntimeError):
+            return None
+
+    options = replace(options or Options(), exists=lambda name: Path(name).expanduser().exists(), read_file=read_file)
     return read_network_yaml(read_text(path), source=str(path), options=options)
 
 

@@ -84,6 +84,7 @@ def export(
             f"The releases for {', '.join(existing)} keep their current values, which are not included in the export.",
             remedy="Change the values where they are defined; `bevel-tui plan --preset FILE --diff` lists the values.",
         )
+    _refuse_source_folders(network)
     if output is None:
         raise click.UsageError("--to is missing: specify a folder.")
     return write_engine_folder(
@@ -104,6 +105,19 @@ def _keep_versions(network: Network, form: str) -> Network:
             err=True,
         )
     return assume_running(network)
+
+
+def _refuse_source_folders(network: Network) -> None:
+    """Raises BevelError(usage) if the files would name an image that only a deployment builds."""
+    from bevel_tui.platforms.registry import platform
+
+    sources = platform(network.platform.type).sources()
+    if builds := sources.list_builds(network) if sources else ():
+        raise BevelError(
+            Code.USAGE,
+            f"An export builds no image, but {builds[0].subject} names a source folder.",
+            remedy="Build and push the image in your pipeline, and replace `source` by `external: {image: IMAGE}`.",
+        )
 
 
 def _require_domains(network: Network) -> None:

@@ -12,6 +12,7 @@ from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.deploy.backends import Backends
+from bevel_tui.deploy.build_images import read_versions
 from bevel_tui.deploy.check import check_body
 from bevel_tui.deploy.deploy_network import deploy_body
 from bevel_tui.deploy.remove.destroy import destroy_body
@@ -37,6 +38,8 @@ def run_of(
     if plan is None:
         from bevel_tui.plan.build import build
 
+        if command == "deploy":
+            network = read_versions(network)
         planner, plan = build, build(network)
     stop = control.cancel if control is not None else cancel or Cancellation()
     return Run(command, network, plan, options or RunOptions(), stop, parts or Backends(), planner, control)

@@ -6,6 +6,7 @@ to other contexts.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -60,7 +61,9 @@ def load(path_or_name: str, *, domains: Iterable[str] = ()) -> Network:
 def load_document(path_or_name: str, *, domains: Iterable[str] = ()) -> Document:
     """Like `load`, with the warnings of the rules."""
     text = _decode_text(_read_preset(path_or_name), path_or_name)
-    return parse_document(text, source=path_or_name, domains=domains)
+    path = _resolve_path(path_or_name)
+    folder = path.absolute().parent if path_or_name != "-" and os.path.isfile(path) else Path()  # noqa: PTH113 - it never raises
+    return parse_document(text, source=path_or_name, domains=domains, folder=folder)
 
 
 def parse(text: str, *, source: str = "preset") -> Network:
@@ -80,12 +83,14 @@ def parse_stored(text: str, *, source: str) -> Network:
     return assume_running(network)
 
 
-def parse_document(text: str, *, source: str = "preset", domains: Iterable[str] = ()) -> Document:
+def parse_document(
+    text: str, *, source: str = "preset", domains: Iterable[str] = (), folder: Path | None = None
+) -> Document:
     """Like `parse`, with the warnings of the rules. They include what only a running network may keep
-    (`plan.build.refuse_new_network`)."""
+    (`plan.build.refuse_new_network`). Source folders in the preset are relative to `folder`."""
     tree = _parse_yaml(text, source)
     tree = replace(tree, data=set_domains(tree.data, domains))
-    network, problems = _validate_tree(tree)
+    network, problems = _validate_tree(tree, folder)
     errors = [p for p in problems if p.severity == "error"]
     if network is None or any(map(rules.is_refusal, errors)):
         raise _invalid_preset_error(printable(source, 200), tree, errors)
@@ -187,14 +192,14 @@ def _decode_text(data: bytes, source: str) -> str:
 # ---------------------------------------------------------------- validating
 
 
-def _validate_tree(tree: Tree) -> tuple[Network | None, list[Problem]]:
+def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | None, list[Problem]]:
     """The Network, if the document is valid, and all problems. Invalid values are replaced, so that the rules can
     check the rest."""
     problems = list(tree.problems)
     if not isinstance(tree.data, dict):
         problems.append(Problem("error", "type", (), "must be a mapping of `key: value` lines at the top level"))
         return None, problems
-    network, refused = _build_network(tree.data, tree.texts)
+    network, refused = _build_network(tree.data, tree.texts, folder)
     if network is not None:
         return network, problems + rules.problems(network)
     problems += refused
@@ -206,9 +211,11 @@ def _validate_tree(tree: Tree) -> tuple[Network | None, list[Problem]]:
     return None, validation_messages.without_echoes(problems)
 
 
-def _build_network(data: Any, texts: Mapping[YamlPath, str] | None = None) -> tuple[Network | None, list[Problem]]:
+def _build_network(
+    data: Any, texts: Mapping[YamlPath, str] | None = None, folder: Path | None = None
+) -> tuple[Network | None, list[Problem]]:
     try:
-        return Network.model_validate(data, strict=True), []
+        return Network.model_validate(data, strict=True, context=folder), []
     except ValidationError as exc:
         return None, validation_messages.translate_errors(exc.errors(include_url=False), texts)
 

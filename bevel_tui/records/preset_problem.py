@@ -9,6 +9,9 @@ from typing import Literal
 #: the place in the document: keys and list positions
 YamlPath = tuple[str | int, ...]
 
+#: `Problem.code` of a part that deploys but cannot work. Only a network that already has it may keep it
+UNUSABLE = "unusable"
+
 _WORD = re.compile(r"[\w./-]+")
 
 

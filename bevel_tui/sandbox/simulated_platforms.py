@@ -41,6 +41,7 @@ def join_services(services: Iterable[PlatformServices]) -> PlatformServices:
     return PlatformServices(
         http={protocol: answer for service in services for protocol, answer in service.http.items()},
         raw={protocol: answer for service in services for protocol, answer in service.raw.items()},
+        grpc={path: answer for service in services for path, answer in service.grpc.items()},
         pods={check_kind: answer for service in services for check_kind, answer in service.pods.items()},
     )
 

@@ -25,7 +25,7 @@ from bevel_tui.network.rules import (
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.supported_node_versions import CANNOT_START
 from bevel_tui.platforms.registry import PLATFORMS, platform
-from bevel_tui.records.preset_problem import Problem
+from bevel_tui.records.preset_problem import UNUSABLE, Problem
 
 Rule = Callable[[Network], Iterator[Problem]]
 
@@ -57,8 +57,8 @@ _RUNNING = frozenset(
 
 
 def is_refusal(problem: Problem) -> bool:
-    """Whether no network can have this problem. A running network may keep a version that a new one cannot start with."""
-    return problem.severity == "error" and problem.code != CANNOT_START
+    """Whether no network can have this problem. A running network may keep what a new one cannot start or work with."""
+    return problem.severity == "error" and problem.code not in (CANNOT_START, UNUSABLE)
 
 
 def problems(network: Network) -> list[Problem]:

@@ -1,50 +1,124 @@
-"""Rules for Fabric's chaincodes: channels, approvals, and texts that the charts' scripts search for."""
+"""Rules for Fabric's chaincodes: channels, approvals, policies, collections, and texts that the charts' scripts search for."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.fabric import names
-from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
+from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse, parse_policy
+from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import UNUSABLE, Problem, YamlPath, error, warning
 from bevel_tui.records.spelling_suggestions import suggest_word
 
 
 def check_approvers(network: Network) -> Iterator[Problem]:
     """A chaincode needs an existing channel and the approval of a majority of its participants."""
-    if not isinstance(network.platform, Fabric):
-        return
     participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
         path: YamlPath = ("platform", "chaincodes", i)
-        if chaincode.channel not in participants_by_channel:
-            yield error(
-                "channel-unknown",
-                (*path, "channel"),
-                f"there is no channel called {chaincode.channel}{suggest_word(str(chaincode.channel), participants_by_channel)}",
-            )
+        if channel_problems := list(_check_channels(chaincode, participants_by_channel, path)):
+            yield from channel_problems
             continue
-        participants = participants_by_channel[chaincode.channel]
-        approvers: set[str] = set()
-        for j, organization in enumerate(chaincode.organizations):
-            here = (*path, "organizations", j)
-            if organization in approvers:
-                yield error("organization-duplicate", here, f"{organization} is listed twice")
-            elif organization not in participants:
+        yield from _check_members(
+            chaincode.organizations, chaincode.channels, participants_by_channel, (*path, "organizations")
+        )
+        for channel in chaincode.channels:
+            participants = participants_by_channel[channel]
+            approvers = set(chaincode.organizations).intersection(participants)
+            if participants and len(approvers) * 2 <= len(participants):
                 yield error(
-                    "chaincode-organization",
-                    here,
-                    f"{organization} is not a participant in {chaincode.channel}{suggest_word(organization, participants)}",
+                    "chaincode-majority",
+                    (*path, "organizations"),
+                    f"{len(approvers)} of the {len(participants)} participants in {channel} cannot commit "
+                    f"{chaincode.name}: more than half of all participants must approve it",
                 )
-            approvers.add(organization)
-        if participants and len(approvers.intersection(participants)) * 2 <= len(participants):
+
+
+def _check_channels(chaincode: Chaincode, known: Mapping[str, Sequence[str]], path: YamlPath) -> Iterator[Problem]:
+    for j, channel in enumerate(chaincode.channels):
+        here = (*path, "channels", j) if len(chaincode.channels) > 1 else (*path, "channel")
+        if channel not in known:
+            yield error("channel-unknown", here, f"there is no channel called {channel}{suggest_word(channel, known)}")
+        elif channel in chaincode.channels[:j]:
+            yield error("channel-duplicate", here, f"{channel} is listed twice")
+
+
+def _check_members(
+    members: Sequence[str],
+    channels: Sequence[str],
+    participants_by_channel: Mapping[str, Sequence[str]],
+    path: YamlPath,
+) -> Iterator[Problem]:
+    """Each member must be listed once, and participate in one of the channels."""
+    participants = {name for channel in channels for name in participants_by_channel[channel]}
+    listed: set[str] = set()
+    for j, member in enumerate(members):
+        if member in listed:
+            yield error("organization-duplicate", (*path, j), f"{member} is listed twice")
+        elif member not in participants:
             yield error(
-                "chaincode-majority",
-                (*path, "organizations"),
-                f"{len(approvers)} of the {len(participants)} participants in {chaincode.channel} cannot commit "
-                f"{chaincode.name}: more than half of all participants must approve it",
+                "chaincode-organization",
+                (*path, j),
+                f"{member} is not a participant in {' or '.join(channels)}{suggest_word(member, participants)}",
             )
+        listed.add(member)
+
+
+def check_collections(network: Network) -> Iterator[Problem]:
+    """Collections have unique names. Fabric refuses a collection with an organization that is not in the channel."""
+    participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
+    for i, chaincode in enumerate(names.chaincodes(network)):
+        for j, collection in enumerate(chaincode.collections):
+            path: YamlPath = ("platform", "chaincodes", i, "collections", j)
+            if any(earlier.name == collection.name for earlier in chaincode.collections[:j]):
+                yield error("collection-duplicate", (*path, "name"), f"two collections are called {collection.name}")
+            for channel in filter(participants_by_channel.__contains__, chaincode.channels):
+                yield from _check_members(
+                    collection.organizations, (channel,), participants_by_channel, (*path, "organizations")
+                )
+
+
+def check_policies(network: Network) -> Iterator[Problem]:
+    """The peers that run a chaincode must be able to satisfy its policies."""
+    for i, chaincode in enumerate(names.chaincodes(network)):
+        yield from find_policy_problems(network, chaincode, ("platform", "chaincodes", i))
+
+
+def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[Problem]:
+    """The problems in the policies of one of `names.chaincodes`. A running network may keep the errors among them."""
+    texts = {(*path, "endorsement"): chaincode.endorsement}
+    texts |= {(*path, "collections", j, "endorsement"): one.endorsement for j, one in enumerate(chaincode.collections)}
+    for here, text in texts.items():
+        if text is None:
+            continue
+        try:
+            policy = parse_policy(text)
+        except ValueError as problem:
+            yield error(UNUSABLE, here, f"the policy {text} of chaincode {chaincode.name} is not valid: {problem}")
+            continue
+        for definition in names.split_by_channel(network, chaincode):
+            if definition.organizations:
+                yield from _check_policy(policy, definition, here)
+
+
+def _check_policy(policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[Problem]:
+    msps = [f"{name}MSP" for name in definition.organizations]
+    reasons = []
+    for principal in dict.fromkeys(policy.list_principals()):
+        if principal.msp not in msps:
+            reasons.append(
+                f"no organization that runs it has the MSP id {principal.msp}{suggest_word(principal.msp, msps)}"
+            )
+        elif not can_endorse(principal):
+            reasons.append(f"no peer has the role {principal.role}; did you mean `{principal.msp}.peer`?")
+    subject = f"the policy of chaincode {definition.name} on channel {definition.channel}"
+    if not policy.is_satisfied_by(msps):
+        for reason in reasons or ["it needs more signatures than it lists"]:
+            yield error(UNUSABLE, path, f"no transaction can satisfy {subject}: {reason}")
+        return
+    for reason in reasons:
+        yield warning("chaincode-policy", path, f"a part of {subject} is never satisfied: {reason}")
 
 
 def check_names(network: Network) -> Iterator[Problem]:
@@ -63,7 +137,7 @@ def check_names(network: Network) -> Iterator[Problem]:
                     "chaincode-duplicate",
                     path,
                     f"two chaincodes are called {chaincode.name}; Bevel's charts derive Job names only from the chaincode "
-                    "name, so each chaincode needs a unique name, even in different channels",
+                    "name, so each chaincode needs a unique name. To run one chaincode on several channels, list them in `channels`",
                 )
                 continue
             labels = sorted((label, f"{earlier_chaincode.name}_{earlier_chaincode.version}"), key=len)
@@ -89,10 +163,16 @@ def _check_external(network: Network, chaincode: Chaincode, path: YamlPath) -> I
             f"peers build {chaincode.name} with Docker, which is not available in clusters that use containerd; `external` does not need Docker",
         )
         return
+    if chaincode.source is not None and chaincode.registry is None:
+        yield error(
+            "chaincode-registry",
+            (*path, "source"),
+            f"the image of {chaincode.name} needs a registry that the clusters can pull from; add `registry: HOST/PATH` to the chaincode",
+        )
     if names.has_system_channel(network):
         yield error(
             "chaincode-external-version",
-            (*path, "external"),
+            (*path, "external" if chaincode.source is None else "source"),
             "Fabric 2.2 peers do not support chaincodes that run as servers; use Fabric 2.5.4, or specify a repository",
         )
     if chaincode.external.image and "." in chaincode.version:
@@ -104,4 +184,4 @@ def _check_external(network: Network, chaincode: Chaincode, path: YamlPath) -> I
         )
 
 
-RULES = (check_approvers, check_names, check_kinds)
+RULES = (check_approvers, check_names, check_kinds, check_collections, check_policies)

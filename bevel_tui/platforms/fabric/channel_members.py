@@ -59,7 +59,7 @@ def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Upd
     return tuple(organizations)
 
 
-def majority(members: Collection[str]) -> int:
+def majority(members: Collection[object]) -> int:
     """The number of required signatures: more than half."""
     return len(members) // 2 + 1
 

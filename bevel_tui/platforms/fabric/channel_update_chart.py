@@ -37,13 +37,15 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     chart = Chart(step)
     release, namespace = chart.release, chart.namespace
     makes, submits, joins = chart.on("update.makes"), chart.on("update.submits"), chart.on("update.joins")
-    orderer = chart.text("update.orderer")
+    orderer, batch = chart.text("update.orderer"), chart.text("update.batch")
+    subject = "batch" if batch else "orderer" if orderer else "member"
     host, _, port = orderer.partition(":")
     environment = {
         "CHANNEL_NAME": chart.text("update.channel"),
         "MEMBER": chart.text("update.member"),
         "JOINS": "true" if joins else "false",
         **({"ORDERER_HOST": host, "ORDERER_PORT": port} if orderer else {}),
+        **({"BATCH": batch} if batch else {}),
         "ORDERER_URL": chart.text("peer.ordererAddress"),
         "ORDERER_CA": "/orderer/tls/cacert",
         "CORE_PEER_ADDRESS": chart.text("peer.address"),
@@ -92,7 +94,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
             manifest_builders.container(
                 "channel-update",
                 f"{TOOLS_IMAGE}:{chart.text('global.version', '2.5.4')}",
-                script=make_script(makes=makes, submits=submits, joins=joins, orderer=bool(orderer)).splitlines(),
+                script=make_script(makes=makes, submits=submits, joins=joins, subject=subject).splitlines(),
                 env=manifest_builders.env(environment),
                 mounts=mounts,
             )

@@ -1,5 +1,5 @@
-"""Permanent facts of a running Fabric network: its channels at their creation, and the updates of their
-configurations."""
+"""Permanent facts of a running Fabric network: its channels at their creation, the updates of their
+configurations, and the sequences of its chaincodes."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from dataclasses import asdict, dataclass, field
 
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.fabric.channel_members import Update, list_orderers, plan_member_updates, plan_orderer_updates
+from bevel_tui.platforms.fabric.definitions.sequences import Sequences, SequencesByPlace, record_sequences
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.records.network import Network
 
@@ -20,6 +21,7 @@ class Channels:
     participants: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     consenters: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     updates: tuple[Update, ...] = ()
+    sequences: SequencesByPlace = field(default_factory=dict)
 
 
 def channels_of(past: Past) -> Channels:
@@ -35,18 +37,15 @@ def after(past: Past, network: Network) -> Channels:
     }
     all_of_it = list_orderers(network)
     consenters = {name: old_channels.consenters.get(name, all_of_it) for name in participants}
-    return Channels(
-        participants,
-        consenters,
-        plan_orderer_updates(network, consenters, plan_member_updates(network, participants, old_channels.updates)[0])[
-            0
-        ],
-    )
+    updates, _ = plan_member_updates(network, participants, old_channels.updates)
+    updates, _ = plan_orderer_updates(network, consenters, updates)
+    return Channels(participants, consenters, updates, record_sequences(old_channels.sequences, past.applied, network))
 
 
 def grew(past: Past) -> bool:
     """Whether a member needs this history in addition to the preset."""
-    return bool(channels_of(past).updates)
+    history = channels_of(past)
+    return bool(history.updates) or any(numbers.first > 1 for numbers in history.sequences.values())
 
 
 def to_data(ledger: Channels) -> dict[str, str]:
@@ -57,6 +56,7 @@ def to_data(ledger: Channels) -> dict[str, str]:
             {name: list(orderer_names) for name, orderer_names in sorted(ledger.consenters.items())}
         ),
         "updates.json": _to_json([asdict(update) for update in ledger.updates]),
+        **({"sequences.json": _to_json(ledger.sequences)} if ledger.sequences else {}),
     }
 
 
@@ -72,6 +72,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> Channels:
             Update(**{**update, "signers": tuple(update["signers"])})
             for update in json.loads(data.get("updates.json") or "[]")
         ),
+        {place: Sequences(*numbers) for place, numbers in json.loads(data.get("sequences.json") or "{}").items()},
     )
 
 

@@ -9,7 +9,7 @@ from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, full_name, with_preserved_names
-from bevel_tui.platforms.fabric.settings import Chaincode, Channel, Fabric, FabricRoles
+from bevel_tui.platforms.fabric.settings import Chaincode, Channel, ExternalChaincode, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 
 #: the channel of a network whose preset names none
@@ -112,22 +112,28 @@ def _channel_path(network: Network, channel: int) -> tuple[str | int, ...] | Non
 def chaincode_releases(
     network: Network, organization: Organization, chaincode: Chaincode, index: int
 ) -> Iterator[NamedRelease]:
-    """The releases of a chaincode in an organization: its server, an installation for each peer, and the approval.
-    Its first organization also has the commit and the first call."""
+    """The releases of a chaincode in an organization: its server, an installation for each peer, and an approval for each
+    channel. The first organization on a channel also has the commit and the first call."""
     if organization.name not in chaincode.organizations:
         return
 
-    release = functools.partial(_name_chaincode_release, index, chaincode.name, chaincode.channel)
+    release = functools.partial(_name_chaincode_release, index, chaincode.name)
     if chaincode.external and chaincode.external.image:
-        yield release(f"cc-{chaincode.name}", "fabric-external-chaincode", None)
+        yield release(chaincode.channel, f"cc-{chaincode.name}", "fabric-external-chaincode", None)
     install = "fabric-external-chaincode-install" if chaincode.external else "fabric-chaincode-install"
     for i in range(fabric_roles(organization).peers):
-        yield release(f"install-peer{i}-{chaincode.name}", install, f"peer{i}")
-    yield release(f"approve-{chaincode.name}", "fabric-chaincode-approve")
-    if organization.name == chaincode.organizations[0]:
-        yield release(f"commit-{chaincode.name}", "fabric-chaincode-commit")
-        if chaincode.init is not None:
-            yield release(f"invoke-{chaincode.name}", "fabric-chaincode-invoke")
+        yield release(chaincode.channel, f"install-peer{i}-{chaincode.name}", install, f"peer{i}")
+    for definition in split_by_channel(network, chaincode):
+        if organization.name not in definition.organizations:
+            continue
+        channel = definition.channel
+        # no chaincode has two dashes in its name
+        name = chaincode.name if channel == chaincode.channel else f"{chaincode.name}--{channel}"
+        yield release(channel, f"approve-{name}", "fabric-chaincode-approve")
+        if organization.name == definition.organizations[0]:
+            yield release(channel, f"commit-{name}", "fabric-chaincode-commit")
+            if chaincode.init is not None:
+                yield release(channel, f"invoke-{name}", "fabric-chaincode-invoke")
 
 
 @functools.lru_cache(maxsize=1024)  # all organizations of a chaincode have equal releases
@@ -155,7 +161,7 @@ def channels(network: Network) -> tuple[Channel, ...]:
     for channel in network.platform.channels or (Channel(name=DEFAULT_CHANNEL),):
         participants = channel.participants or everyone
         creator = channel.creator or (participants[0] if participants else None)
-        complete_channels.append(Channel(name=channel.name, participants=participants, creator=creator))
+        complete_channels.append(channel.model_copy(update={"participants": participants, "creator": creator}))
     return tuple(complete_channels)
 
 
@@ -163,18 +169,39 @@ def channels(network: Network) -> tuple[Channel, ...]:
 def chaincodes(network: Network) -> tuple[Chaincode, ...]:
     """The chaincodes of a Fabric network with their channels and organizations. Empty for other platforms.
 
-    A chaincode with an unknown channel gets no organizations (a rule reports it).
+    `channel` is the first of `channels`. Unknown channels add no organizations (a rule reports them). A chaincode with `source`
+    also has `external`, with the image that a deployment builds.
     """
     if not isinstance(network.platform, Fabric):
         return ()
-    channels_by_name = {channel.name: channel for channel in channels(network)}
+    participants = {channel.name: channel.participants for channel in channels(network)}
     complete_chaincodes = []
     for chaincode in network.platform.chaincodes:
-        name = chaincode.channel or next(iter(channels_by_name))
-        members = channels_by_name[name].participants if name in channels_by_name else ()
-        organizations = chaincode.organizations or members
-        complete_chaincodes.append(chaincode.model_copy(update={"channel": name, "organizations": organizations}))
+        names = chaincode.channels or (chaincode.channel or next(iter(participants)),)
+        members = tuple(dict.fromkeys(member for name in names for member in participants.get(name, ())))
+        fields: dict[str, object] = {
+            "channel": names[0],
+            "channels": names,
+            "organizations": chaincode.organizations or members,
+        }
+        if chaincode.source is not None:
+            registry = chaincode.registry or (network.registry.server if network.registry else None)
+            image = f"{registry}/{chaincode.name}:{chaincode.version}"
+            fields |= {"registry": registry, "external": ExternalChaincode.model_construct(image=image)}
+        complete_chaincodes.append(chaincode.model_copy(update=fields))
     return tuple(complete_chaincodes)
+
+
+def split_by_channel(network: Network, chaincode: Chaincode) -> tuple[Chaincode, ...]:
+    """One of `chaincodes` on each of its channels: with that `channel`, and those of its organizations that participate in it."""
+    if len(chaincode.channels) == 1:
+        return (chaincode,)
+    participants = {channel.name: channel.participants for channel in channels(network)}
+    definitions = []
+    for name in dict.fromkeys(chaincode.channels):
+        members = tuple(member for member in chaincode.organizations if member in participants.get(name, ()))
+        definitions.append(chaincode.model_copy(update={"channel": name, "organizations": members}))
+    return tuple(definitions)
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+import pathlib
+import re
+from dataclasses import dataclass, field
+from typing import Annotated, Any, Literal
 
-from pydantic import Field, field_validator, model_validator
+from pydantic import Field, PrivateAttr, field_validator, model_validator
 
 from bevel_tui.platforms.fabric import images
 from bevel_tui.records.fields import Model, Name, SecretRef
@@ -14,6 +17,21 @@ ChannelName = Annotated[str, Field(max_length=11, pattern=r"^[a-z]([a-z0-9-]*[a-
 #: a part of a URL in a script: without characters that have a meaning in shells or URLs
 Word = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._~-]+$")]
 Path = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._/-]+$")]
+SignaturePolicy = Annotated[str, Field(max_length=512, pattern=r"^[A-Za-z]+ *\([A-Za-z0-9.,'() -]+\)$")]
+
+
+class Batch(Model):
+    """When the orderers cut a block. A field that you omit keeps its value in the channel."""
+
+    timeout: Annotated[str, Field(pattern=r"^[1-9][0-9]{0,4}(ms|s|m)$", examples=["500ms"])] | None = Field(
+        None, description="Longest time that a transaction waits for others. A new channel has 2s."
+    )
+    max_messages: Annotated[int, Field(ge=1, le=100_000)] | None = Field(
+        None, description="Largest number of transactions in a block. A new channel has 10."
+    )
+    preferred_kib: Annotated[int, Field(ge=1, le=98 * 1024)] | None = Field(
+        None, description="Block size in KiB at which the orderers cut a block. A new channel has 1024."
+    )
 
 
 class Channel(Model):
@@ -27,6 +45,7 @@ class Channel(Model):
         None,
         description="Participant whose peer creates the channel (Fabric 2.2 only). Default: the first participant.",
     )
+    batch: Batch | None = Field(None, description="When the orderers cut a block. You can change it later.")
 
 
 class Repository(Model):
@@ -73,16 +92,56 @@ class ExternalChaincode(Model):
         return self
 
 
+class Collection(Model):
+    """A private data collection. Only the peers of its organizations store the data; the channel has hashes."""
+
+    name: Annotated[str, Field(max_length=100, pattern=r"^[A-Za-z0-9-][A-Za-z0-9_-]*$")] = Field(
+        description="Name of the collection in the chaincode."
+    )
+    organizations: tuple[Name, ...] = Field(
+        description="Organizations whose peers store the data.", min_length=1, max_length=100
+    )
+    required_peers: Annotated[int, Field(ge=0, le=100)] = Field(
+        0, description="Number of other peers that must receive the data before a peer endorses the transaction."
+    )
+    max_peers: Annotated[int, Field(ge=0, le=100)] = Field(
+        3, description="Number of other peers to which an endorsing peer sends the data. The rest fetch it later."
+    )
+    blocks_to_live: Annotated[int, Field(ge=0, le=10**15)] = Field(
+        0,
+        description="Number of blocks after which the peers delete the data. 0 means never. You cannot change it later.",
+    )
+    member_only_read: bool = Field(True, description="Whether only clients of these organizations can read the data.")
+    member_only_write: bool = Field(True, description="Whether only clients of these organizations can write the data.")
+    endorsement: SignaturePolicy | None = Field(
+        None, description="Signature policy for writing the data. Default: the chaincode's policy."
+    )
+
+    @model_validator(mode="after")
+    def _check_counts(self) -> Collection:
+        if self.required_peers > self.max_peers:
+            raise ValueError("required_peers must not be greater than max_peers")
+        return self
+
+
+@dataclass(frozen=True, slots=True)
+class _Origin:
+    """Where a preset was read. Equal presets in different folders stay equal."""
+
+    folder: pathlib.Path | None = field(default=None, compare=False)
+
+
 class Chaincode(Model):
-    """A chaincode. Bevel's Jobs install, approve and commit it. If `init` is set, they also invoke it once. Set either
-    `repository` (the peers build the chaincode) or `external` (the chaincode runs as a server).
+    """A chaincode. Bevel's Jobs install, approve and commit it. If `init` is set, they also invoke it once. Set one of `source`
+    (bevel-tui builds a server), `external` (you provide a server) and `repository` (the peers build the chaincode).
     """
 
     name: Annotated[str, Field(max_length=20, pattern=r"^[a-z]([a-z0-9]|-[a-z0-9])*$")] = Field(
         description="Name of the chaincode."
     )
     version: Annotated[str, Field(max_length=10, pattern=r"^[a-z0-9]([a-z0-9]|[.-][a-z0-9])*$")] = Field(
-        "1", description="Package version, in quotes. When the code changes, increase both `version` and `sequence`."
+        "1",
+        description="Package version, in quotes. When the code changes, increase both `version` and `sequence`. Omit both with `source`.",
     )
     sequence: Annotated[int, Field(ge=1, le=9999)] = Field(
         1,
@@ -90,6 +149,9 @@ class Chaincode(Model):
     )
     channel: ChannelName | None = Field(
         None, description="Channel that the chaincode runs on. Default: the first channel."
+    )
+    channels: tuple[ChannelName, ...] = Field(
+        (), description="Several channels that the chaincode runs on, instead of `channel`.", max_length=50
     )
     organizations: tuple[Name, ...] = Field(
         (),
@@ -101,16 +163,30 @@ class Chaincode(Model):
     )
     lang: Literal["golang", "java", "node"] = Field("golang", description="Programming language.")
     main_directory: Path = Field("cmd", description="Path to the main package, relative to the chaincode's folder.")
+    source: Annotated[str, Field(min_length=1, max_length=1024, pattern=r"^[^\x00-\x1f]+$")] | None = Field(
+        None,
+        description="Folder with the Go, Node.js or Java code, relative to the preset's file. `deploy` builds an image from it.",
+    )
+    registry: (
+        Annotated[
+            str, Field(max_length=200, pattern=r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$")
+        ]
+        | None
+    ) = Field(
+        None,
+        description="Where `deploy` pushes the image of `source`, for example registry.example.com/team. Default: `registry.server`.",
+    )
     repository: Repository | None = Field(None, description="Git repository that contains the source code.")
     external: ExternalChaincode | None = Field(
         None, description="Settings for running the chaincode as a server (Fabric 2.5 only)."
     )
-    endorsement: Annotated[str, Field(max_length=512, pattern=r"^[A-Za-z]+\([A-Za-z0-9.,'() -]+\)$")] | None = Field(
+    endorsement: SignaturePolicy | None = Field(
         None,
         description=(
             "Signature policy, such as OR('supplychainMSP.peer','carrierMSP.peer'). Default: the channel's policy."
         ),
     )
+    collections: tuple[Collection, ...] = Field((), description="Private data collections.", max_length=100)
     init: tuple[Annotated[str, Field(max_length=4096)], ...] | None = Field(
         None,
         description="Function and arguments for the first invocation. Omit this field if the chaincode does not require initialization.",
@@ -123,10 +199,33 @@ class Chaincode(Model):
         ),
     )
 
+    _origin: _Origin = PrivateAttr(_Origin())
+
+    def model_post_init(self, context: Any, /) -> None:
+        """Keep the preset's folder, which `network.load` passes as the context of the validation."""
+        if isinstance(context, pathlib.Path):
+            self._origin = _Origin(context)
+
+    @property
+    def preset_folder(self) -> pathlib.Path | None:
+        """The folder of the file that describes the chaincode. None if it comes from a record or a program."""
+        return self._origin.folder
+
+    @property
+    def has_source_version(self) -> bool:
+        """Whether `version` has the form that a deployment computes from `source`."""
+        return re.fullmatch(r"h[0-9a-f]{9}", self.version) is not None
+
     @model_validator(mode="after")
     def _one(self) -> Chaincode:
-        if (self.repository is None) == (self.external is None):
-            raise ValueError("exactly one of repository and external must be specified")
+        if [self.source, self.repository, self.external].count(None) != 2:
+            raise ValueError("exactly one of source, repository and external must be specified")
+        if self.channel and self.channels:
+            raise ValueError("specify either channel or channels")
+        if self.source is None and self.registry is not None:
+            raise ValueError("registry is only for a chaincode with source")
+        if self.source is not None and (self.sequence != 1 or not (self.version == "1" or self.has_source_version)):
+            raise ValueError("omit version and sequence: with source, they follow from the code")
         if self.init is not None and not self.init:
             raise ValueError(
                 "init needs a function name; omit the field if the chaincode does not require initialization"

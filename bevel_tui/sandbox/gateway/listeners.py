@@ -36,7 +36,8 @@ from bevel_tui.sandbox.gateway.routes import Door, Target
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.server_certificates import server_context
 from bevel_tui.sandbox.workloads.connections import Accepts
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind
+from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind, of_pod
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 _KEPT = 256
@@ -270,7 +271,7 @@ class Gateways:
             finally:
                 writer.transport.abort()
             return
-        factory = {"grpc": Grpc}.get(protocol, Silent)
+        factory = partial(Grpc, self.world, component) if protocol == "grpc" else Silent
         loop = asyncio.get_running_loop()
         await loop.connect_accepted_socket(
             factory, connection, ssl=context, ssl_handshake_timeout=10 if context else None
@@ -285,6 +286,25 @@ class Gateways:
             await loop.connect_accepted_socket(
                 server, connection, ssl=context, ssl_handshake_timeout=10 if context else None
             )
+
+    def connect_pod(self, cluster: str, namespace: str, name: str, port: int) -> socket.socket | None:
+        """A connection to a pod's port, as for a port forward. None if nothing listens there."""
+        site = self.world.sites[cluster]
+        pod = site.view.get("Pod", namespace, name)
+        component = of_pod(self.world, site, pod, port) if pod is not None and is_ready(pod) else None
+        if component is None or (component.serves.tls is not None and not component.tls):
+            return None
+        near_end, far_end = socket.socketpair()
+        far_end.setblocking(False)
+
+        async def serve() -> None:
+            with contextlib.suppress(OSError):
+                await self._serve_component(far_end, component)
+
+        task = asyncio.create_task(serve())
+        self._connections.add(task)
+        task.add_done_callback(self._connections.discard)
+        return near_end
 
     def tcp_component(self, address: str, port: int, host: str = "") -> Component | None:
         """The component behind an address and port of a load balancer or node, if the gateway forwards the connection

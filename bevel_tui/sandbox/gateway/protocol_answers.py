@@ -1,4 +1,4 @@
-"""What simulated components answer to a connection: HTTP, JSON-RPC, websockets, the first frame of gRPC, or nothing. Also
+"""What simulated components answer to a connection: HTTP, JSON-RPC, websockets, gRPC, or nothing. Also
 reads the server name from a TLS ClientHello."""
 
 from __future__ import annotations
@@ -10,17 +10,19 @@ import ssl
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, cast
+from urllib.parse import quote
 
 from aiohttp import WSMsgType, web
 
+from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, frame_message, send_within_window
 from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, World
 
 if TYPE_CHECKING:
     from bevel_tui.sandbox.workloads.shared_state import Component
 
-#: gRPC's health check and its answer: length-prefixed, with status (field 1) SERVING
+#: gRPC's health check and its answer: with status (field 1) SERVING
 HEALTH = "/grpc.health.v1.Health/Check"
-SERVING = b"\x00\x00\x00\x00\x02\x08\x01"
+SERVING = b"\x08\x01"
 _IDLE = 60.0
 
 
@@ -80,15 +82,18 @@ async def _answer_websocket(answer: Callable[[bytes], HttpAnswer], request: web.
 
 
 class Grpc(asyncio.Protocol):
-    """A gRPC server that implements only grpc.health.v1. All other calls are answered as not implemented."""
+    """A gRPC server with grpc.health.v1 and the platforms' methods. All other calls are answered as not implemented."""
 
-    def __init__(self) -> None:
+    def __init__(self, world: World, component: Component) -> None:
         from h2.config import H2Configuration
         from h2.connection import H2Connection
 
+        self._world, self._component = world, component
         self._transport: asyncio.Transport | None = None
         self._connection = H2Connection(H2Configuration(client_side=False, header_encoding="utf-8"))
-        self._paths: dict[int, str] = {}
+        #: by stream: the path and the body of requests, and the part of responses that flow control holds back
+        self._requests: dict[int, tuple[str, bytearray]] = {}
+        self._unsent: dict[int, bytes] = {}
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -104,23 +109,44 @@ class Grpc(asyncio.Protocol):
             return
         try:
             for event in self._connection.receive_data(data):
+                stream = getattr(event, "stream_id", 0)
                 if isinstance(event, events.RequestReceived):
-                    self._paths[event.stream_id or 0] = dict(event.headers or ()).get(":path", "")  # type: ignore[call-overload]
+                    self._requests[stream] = (dict(event.headers or ()).get(":path", ""), bytearray())  # type: ignore[call-overload]
+                elif isinstance(event, events.DataReceived):
+                    self._requests[stream][1].extend(event.data or b"")
+                    self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
                 elif isinstance(event, events.StreamEnded):
-                    self._answer(event.stream_id or 0)
+                    self._answer(stream)
+            self._send_responses()
         except ProtocolError:
             self._transport.close()
             return
         self._transport.write(self._connection.data_to_send())
 
     def _answer(self, stream: int) -> None:
+        path, body = self._requests.pop(stream)
         head = [(":status", "200"), ("content-type", "application/grpc")]
-        if self._paths.pop(stream, "") != HEALTH:
-            self._connection.send_headers(stream, [*head, ("grpc-status", "12")], end_stream=True)
-            return
-        self._connection.send_headers(stream, head)
-        self._connection.send_data(stream, SERVING)
-        self._connection.send_headers(stream, [("grpc-status", "0")], end_stream=True)
+        try:
+            self._unsent[stream] = frame_message(self._call_method(path, bytes(body[5:])))
+        except GrpcError as error:
+            head += [("grpc-status", str(int(error.status))), ("grpc-message", quote(error.message))]
+            if error.details:
+                head.append(("grpc-status-details-bin", base64.b64encode(error.details).decode().rstrip("=")))
+        self._connection.send_headers(stream, head, end_stream=stream not in self._unsent)
+
+    def _call_method(self, path: str, request: bytes) -> bytes:
+        if path == HEALTH:
+            return SERVING
+        if path not in self._world.services.grpc:
+            raise GrpcError(Status.UNIMPLEMENTED, f"the sandbox does not simulate {path}")
+        return self._world.services.grpc[path](self._world, self._component, request)
+
+    def _send_responses(self) -> None:
+        for stream, data in list(self._unsent.items()):
+            self._unsent[stream] = send_within_window(self._connection, stream, data)
+            if not self._unsent[stream]:
+                del self._unsent[stream]
+                self._connection.send_headers(stream, [("grpc-status", "0")], end_stream=True)
 
 
 class Silent(asyncio.Protocol):

@@ -132,6 +132,8 @@ class PlatformServices:
     """Answers to HTTP requests, by `Serves.protocol`."""
     raw: Mapping[str, Connected] = field(default_factory=dict)
     """Handlers for protocols other than HTTP, by `Serves.protocol`."""
+    grpc: Mapping[str, Callable[[World, Component, bytes], bytes]] = field(default_factory=dict)
+    """Responses to gRPC requests, by the method's path. They raise GrpcError."""
     pods: Mapping[str, Callable[[World, Component], str | None]] = field(default_factory=dict)
     """Answers to probe pods' checks of a Service, by `reachability.probe_pod.script.Try`. None: no answer."""
     follow: Callable[[World], Follower] | None = None

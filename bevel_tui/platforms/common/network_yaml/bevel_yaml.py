@@ -187,6 +187,7 @@ class Options:
     - `without_vault`: store keys in Kubernetes Secrets.
     - `name`: the Network's name if the file has none.
     - `exists`: whether a kubeconfig path in the file exists on this machine.
+    - `read_file`: the text of another file that the file names, or None if it cannot be read.
     """
 
     name: str | None = None
@@ -194,6 +195,7 @@ class Options:
     as_new: bool = False
     without_vault: bool = False
     exists: Callable[[str], bool] = lambda _: True
+    read_file: Callable[[str], str | None] = lambda _: None
 
 
 @dataclass(slots=True)

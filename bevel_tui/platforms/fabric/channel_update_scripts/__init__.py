@@ -1,7 +1,7 @@
 """The scripts of the chart that updates a channel. Their text is part of a release's digest: a change repeats its Job.
 
 A script exits at the first error. It does not repeat finished work, so a Job can run again at any time. Before it signs,
-it verifies that the update adds or removes one member or one consenter, and changes no other policy or value.
+it verifies that the update adds or removes one member or one consenter, or sets the batch settings, and changes no other policy or value.
 """
 
 from __future__ import annotations
@@ -9,13 +9,13 @@ from __future__ import annotations
 from bevel_tui.records.shell import read_script
 
 
-def make_script(*, makes: bool, submits: bool, joins: bool, orderer: bool = False) -> str:
+def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "member") -> str:
     """The script for one organization's Job. The first `makes` the update, the last `submits` it, and all others sign.
 
-    It is about a member of the channel, or with `orderer` about an orderer.
+    Its `subject` is ``member``, ``orderer`` or ``batch``.
     """
-    subject = "orderer" if orderer else "member"
-    update = (f"{subject}_{'joins' if joins else 'leaves'}", "make_envelope") if makes else ("read_envelope",)
+    change = "changes" if subject == "batch" else "joins" if joins else "leaves"
+    update = (f"{subject}_{change}", "make_envelope") if makes else ("read_envelope",)
     parts = ("begin", f"{subject}_done", *update, f"{subject}_verify", "submit" if submits else "sign")
     return "".join(read_script(__file__, f"{part}.sh") for part in parts)
 

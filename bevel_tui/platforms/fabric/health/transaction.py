@@ -13,7 +13,7 @@ from collections.abc import Sequence
 
 from bevel_tui.platforms.common.pod_commands import PodCommand, Pods, nothing_sent
 from bevel_tui.platforms.fabric.images import choose_tools_image
-from bevel_tui.platforms.fabric.names import chaincodes
+from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
@@ -30,7 +30,9 @@ PATIENCE = 30
 
 async def prove(network: Network, pods: Pods) -> CheckResult:
     """Send the transaction and find it at every endorsing organization. The result is `skipped` if none can be sent."""
-    all_chaincodes = chaincodes(network)
+    all_chaincodes = [
+        definition for chaincode in chaincodes(network) for definition in split_by_channel(network, chaincode)
+    ]
     if not all_chaincodes:
         return nothing_sent(network, network.clusters[0].name, "the network has no chaincode")
     by_name = {organization.name: organization for organization in network.organizations}

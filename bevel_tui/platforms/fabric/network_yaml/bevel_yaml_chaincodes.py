@@ -10,6 +10,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Node, Part, Reading
+from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.settings import Chaincode
 
 
@@ -42,9 +43,7 @@ def read(reading: Reading, part: Part) -> None:
                     )
     valid_chaincodes: list[dict[str, Any]] = []
     for name, chaincode in chaincodes.items():
-        channel = _find_channel(reading, part, name)
-        if channel:
-            chaincode["channel"] = channel
+        chaincode.update(_find_channels(reading, name))
         if _is_supported(reading, part, chaincode, places[name]):
             part.origins["platform", "chaincodes", len(valid_chaincodes)] = places[name][0]
             valid_chaincodes.append(chaincode)
@@ -115,21 +114,56 @@ def _escape_character(character: str) -> str:
     return "".join(f"\\\\u{units[i : i + 2].hex()}" for i in range(0, len(units), 2))
 
 
-def _find_channel(reading: Reading, part: Part, name: str) -> str | None:
-    """The channel that lists the chaincode. None for the first channel, which is the default."""
-    for i, channel in enumerate(reading.network.items("channels")):
-        if any(str(name_node.data).lower() == name for name_node in channel.items("chaincodes")):
-            return channel.text("channel_name").lower() if i else None
-    return None
+def _find_channels(reading: Reading, name: str) -> dict[str, Any]:
+    """The fields for the channels that list the chaincode. The first channel alone is the default."""
+    channels = {
+        channel.text("channel_name").lower(): i
+        for i, channel in enumerate(reading.network.items("channels"))
+        if any(str(name_node.data).lower() == name for name_node in channel.items("chaincodes"))
+    }
+    if len(channels) > 1:
+        return {"channels": list(channels)}
+    channel = next(iter(channels), "")
+    return {"channel": channel} if channel and channels[channel] else {}
+
+
+def _read_collections(reading: Reading, node: Node) -> list[dict[str, Any]]:
+    """The collections that Bevel's playbooks pass to Fabric. Raises ValueError with a sentence for users.
+
+    [roles/helm_component/templates/approve_chaincode_job.tpl]
+    """
+    name = node.get("pdc").text("collections_config")
+    if not node.get("pdc").on("enabled"):
+        if node.get("repository").text("collections_config"):
+            raise ValueError(
+                "its private data collections are in its repository; name a copy of that file in pdc.collections_config"
+            )
+        return []
+    text = reading.options.read_file(name) if name else None
+    if text is None:
+        raise ValueError(
+            f"the file with its private data collections cannot be read: {name or 'pdc.collections_config is missing'}"
+        )
+    try:
+        collections = parse_collections(text)
+    except ValueError as error:
+        raise ValueError(f"{name} does not describe private data collections: {error}") from None
+    return [{**collection, "organizations": list(collection["organizations"])} for collection in collections]
 
 
 def _is_supported(reading: Reading, part: Part, chaincode: dict[str, Any], nodes: list[Node]) -> bool:
     """Whether a preset can hold the chaincode that `nodes` describe. Otherwise the reason is noted."""
     reason = "" if chaincode.get("external") is None else _find_version_problem(part)
     try:
+        # one peer's description is enough, because all organizations must approve the same collections
+        for collections in [_read_collections(reading, node) for node in nodes]:
+            if collections:
+                chaincode.setdefault("collections", collections)
         Chaincode.model_validate(chaincode)
     except ValidationError as exc:
         reason = reading.describe_rejection(exc)
+    except ValueError as exc:
+        reason = str(exc)
     if reason:
         for node in nodes:
             node.whole()

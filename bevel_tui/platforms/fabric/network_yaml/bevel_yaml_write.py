@@ -24,6 +24,8 @@ def write_network(writing: Writing) -> dict[str, Any]:
     founder_name = founder(network).name
     owners = [o.name for o in network.organizations if fabric_roles(o).orderers]
     for i, channel in enumerate(platform.channels):
+        if channel.batch is not None:
+            writing.lose(("platform", "channels", i, "batch"), "network.yaml has no batch settings")
         if not channel.participants or channel.creator in (None, *channel.participants[:1]):
             continue
         if channel.creator not in channel.participants:
@@ -53,7 +55,7 @@ def write_network(writing: Writing) -> dict[str, Any]:
                 "channel_name": channel.name,
                 "channel_status": "new",
                 "osn_creator_org": {"name": founder_name},
-                "chaincodes": [c.name for c in written if c.channel == channel.name],
+                "chaincodes": [c.name for c in written if channel.name in c.channels],
                 "orderers": owners,
                 "participants": [
                     _write_participant(writing, _by_name(network, name), creator=name == channel.creator)
@@ -180,6 +182,11 @@ def _select_chaincodes(writing: Writing) -> list[Chaincode]:
         if chaincode.external and chaincode.external.address:
             writing.lose(("platform", "chaincodes"), "network.yaml has no field for a server that is already running")
             continue
+        if chaincode.source is not None:
+            writing.lose(("platform", "chaincodes"), "Bevel's playbooks cannot build a chaincode from a folder")
+            continue
+        if chaincode.collections:
+            writing.lose((*path, "collections"), "Bevel's playbooks read them from a file; add pdc.collections_config")
         if not re.fullmatch("[0-9]{1,5}", chaincode.version):
             writing.lose((*path, "version"), "Bevel's schema only allows integers; the file uses 1")
         if list(chaincode.organizations) != sorted(chaincode.organizations, key=order.index):

@@ -5,11 +5,13 @@ The Jobs are those of the patched charts, with volumes of Secrets instead of ini
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, asking_peer
+from bevel_tui.platforms.fabric.definitions.patches import CHANNEL_JOB, LEDGER_SEQUENCE, SERVER_ID, read_sequence_lines
 from bevel_tui.platforms.fabric.patch_names import CLOSED_CONSOLE, INIT_ONCE, KEPT_APPROVAL, NO_JOB_TOKEN
 from bevel_tui.platforms.fabric.patched_scripts import read_approval_check
 from bevel_tui.records.objects import MutableObject
@@ -69,6 +71,8 @@ def _make_job(
 
 
 def _job_name(chart: Chart, prefix: str, *more: str) -> str:
+    if CHANNEL_JOB in chart.step.patches:
+        more = (chart.text("channel.name"), "")
     return "-".join((prefix, *more, chart.text("chaincode.name", "example"), chart.text("chaincode.version", "1")))
 
 
@@ -128,18 +132,35 @@ def _endorser_env(chart: Chart) -> dict[str, str]:
     }
 
 
+def _make_definition_objects(
+    chart: Chart, name: str, container: str, script: Sequence[str], env: Mapping[str, str], *volumes: MutableObject
+) -> list[MutableObject]:
+    """The Job that approves or commits a definition, and the ConfigMap with its collections."""
+    if LEDGER_SEQUENCE in chart.step.patches:
+        script = [*script[:-1], *read_sequence_lines(), script[-1]]
+    if not chart.on("chaincode.pdc.enabled"):
+        return [_make_job(chart, name, container, script, env, volumes=volumes)]
+    config = f"{chart.release}-collections-config"
+    collections = base64.b64decode(chart.text("chaincode.pdc.collectionsconfig")).decode()
+    volume = manifest_builders.from_config_map("pdcconfig", config)
+    return [
+        manifest_builders.config_map(config, chart.namespace, {"collections_config.json": collections}),
+        _make_job(chart, name, container, script, env, volumes=(*volumes, volume), mounts={"pdcconfig": "/opt/pdc"}),
+    ]
+
+
 def approve(chart: Chart) -> list[MutableObject]:
     name = f"{_job_name(chart, 'approvecc', chart.text('peer.name', 'peer0'))}-{chart.text('chaincode.sequence', '1')}"
     approval_check = read_approval_check().splitlines() if KEPT_APPROVAL in chart.step.patches else []
     script = [*approval_check, "peer lifecycle chaincode approveformyorg"]
-    return [_make_job(chart, name, "approvechaincode", script, _definition_env(chart))]
+    return _make_definition_objects(chart, name, "approvechaincode", script, _definition_env(chart))
 
 
 def commit(chart: Chart) -> list[MutableObject]:
     name = f"{_job_name(chart, 'commitcc')}-{chart.text('chaincode.sequence', '1')}"
     env = {**_definition_env(chart), **_endorser_env(chart)}
     script = ["peer lifecycle chaincode commit"]
-    return [_make_job(chart, name, "commitchaincode", script, env, volumes=[shared_charts.packages_volume()])]
+    return _make_definition_objects(chart, name, "commitchaincode", script, env, shared_charts.packages_volume())
 
 
 def invoke(chart: Chart) -> list[MutableObject]:
@@ -168,6 +189,8 @@ def server(chart: Chart) -> list[MutableObject]:
             }
         ),
     )
+    if SERVER_ID in chart.step.patches:
+        container["env"].insert(1, {"name": "CORE_CHAINCODE_ID_NAME", "value": chart.text("chaincode.ccid")})
     container["ports"] = [{"containerPort": 9999}]
     template = manifest_builders.pod(
         _pod_labels(chart, name, name),

@@ -14,9 +14,12 @@ import re
 import shlex
 import tarfile
 import zlib
+from collections.abc import Sequence
 from typing import Any
 
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
+from bevel_tui.platforms.fabric.definitions.patches import COLLECTIONS_FILE, read_sequence_lines
+from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.platforms.fabric.patched_scripts import KEPT_APPROVAL_LINE
 from bevel_tui.platforms.fabric.simulated.blocks import PEER_PORT, RunningNode, running_nodes
 from bevel_tui.platforms.fabric.simulated.channels import peer_certificate
@@ -24,6 +27,7 @@ from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Le
 from bevel_tui.platforms.fabric.simulated.written_blocks import write_call, write_definition
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.shared_state import World
 
 _FOLDER = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
 
@@ -163,17 +167,23 @@ def _find_channel(context: PodContext, *peers: str) -> Channel:
     return channel
 
 
-def _read_definition(context: PodContext) -> Definition:
+def _read_definition(context: PodContext, channel: Channel) -> Definition:
     policy = context.env.get("ENDORSEMENT_POLICIES", "")
     if policy and not re.fullmatch(r'"[^"]*"', policy):
         # the script evaluates its command, so a policy needs its own quotes
         raise context.fail("sh: syntax error near unexpected token `('", 2)
-    return Definition(
-        context.env.get("CHAINCODE_VERSION", ""),
-        int(context.env.get("CHAINCODE_SEQUENCE", "1")),
-        context.env.get("INIT_REQUIRED") == "true",
-        policy.strip('"'),
-    )
+    policy = policy.strip('"')
+    if policy:
+        try:
+            parse_policy(policy)
+        except ValueError:
+            raise context.fail(f"Error: invalid signature policy: {policy}") from None
+    version, sequence = context.env.get("CHAINCODE_VERSION", ""), int(context.env.get("CHAINCODE_SEQUENCE", "1"))
+    if read_sequence_lines()[0] in context.args:
+        current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
+        sequence = 1 if current is None else current.sequence + (current.version != version)
+    collections = context.files.get(COLLECTIONS_FILE, b"").decode().strip()
+    return Definition(version, sequence, context.env.get("INIT_REQUIRED") == "true", policy, collections)
 
 
 async def approve(context: PodContext) -> None:
@@ -181,7 +191,7 @@ async def approve(context: PodContext) -> None:
     name, label = context.env.get("CHAINCODE_NAME", ""), _package_label(context)
     peer = await _connect_peer(context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context))
     channel = _find_channel(context, peer)
-    definition = _read_definition(context)
+    definition = _read_definition(context, channel)
     approvals = channel.approvals.setdefault((name, definition.sequence), {})
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     old_approval = approvals.get(member)
@@ -252,7 +262,8 @@ async def commit(context: PodContext) -> None:
     """commitchaincode: needs the approval of this definition by a majority of the channel's organizations."""
     name = context.env.get("CHAINCODE_NAME", "")
     peer = await _connect_peer(context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context))
-    channel, definition = _find_channel(context, peer), _read_definition(context)
+    channel = _find_channel(context, peer)
+    definition = _read_definition(context, channel)
     if channel.committed.get(name) == definition:
         context.log(
             f"chaincode {name} with version {definition.version} and sequence {definition.sequence} is committed in "
@@ -303,10 +314,19 @@ async def invoke(context: PodContext) -> None:
         context.log(refused)
         return
     await _connect_orderer(context)
+    if not is_endorsed(channel, definition, [member for member, _ in endorsers]):
+        raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
     channel.initialized[name] = definition.sequence
     peers = [peer for _, peer in endorsers]
     write_call(context, channel, name, arguments, version=definition.version, endorsers=peers)
     context.log("Chaincode invoke successful. result: status:200 ")
+
+
+def is_endorsed(channel: Channel, definition: Definition, members: Sequence[str]) -> bool:
+    """Whether peers of these organizations (MSPs) satisfy a chaincode's policy. The channel's own policy is a majority."""
+    if definition.policy:
+        return parse_policy(definition.policy).is_satisfied_by(members)
+    return len(channel.members.keys() & members) * 2 > len(channel.members)
 
 
 def _read_arguments(context: PodContext) -> list[str]:
@@ -326,29 +346,35 @@ def _read_arguments(context: PodContext) -> list[str]:
 
 def call_chaincode(context: PodContext, name: str, definition: Definition, peer: str, failed: str) -> None:
     """Call the chaincode on a peer. Raises ContainerFailed with `failed` and the peer's message."""
-    package = context.world.ledger(Ledgers).installed.get(peer, {}).get(f"{name}_{definition.version}")
+    if problem := find_launch_problem(context.world, name, definition, peer):
+        raise context.fail(f'{failed}"error in simulation: {problem}"')
+
+
+def find_launch_problem(world: World, name: str, definition: Definition, peer: str) -> str:
+    """The message of a peer that cannot run a chaincode. Empty if it can."""
+    package = world.ledger(Ledgers).installed.get(peer, {}).get(f"{name}_{definition.version}")
     if package is None:
-        raise context.fail(f'{failed}"error in simulation: chaincode {name} not found"')
-    if package.address is not None:
-        launch = f"failed to execute transaction: could not launch chaincode {package.id}: "
-        _reach_server(context, package, f'{failed}"error in simulation: {launch}')
+        return f"chaincode {name} not found"
+    problem = "" if package.address is None else _find_server_problem(world, package)
+    return problem and f"failed to execute transaction: could not launch chaincode {package.id}: {problem}"
 
 
-def _reach_server(context: PodContext, package: Package, failed: str) -> None:
-    """Whether the peers reach the chaincode's server, and whether it serves the installed package."""
+def _find_server_problem(world: World, package: Package) -> str:
+    """Empty if the peers reach the chaincode's server, and if it serves the installed package."""
     host, _, port = str(package.address).partition(":")
     if not host.endswith(".svc.cluster.local"):
-        return  # a server that nobody simulates
+        return ""  # a server that nobody simulates
     namespace = host.split(".")[1]
     # the name is resolved in the cluster of the organization's peer
-    for site in context.world.sites.values():
+    for site in world.sites.values():
         if site.view.get("Namespace", None, namespace) is None:
             continue
         try:
-            component = in_cluster(context.world, site, host, int(port))
+            component = in_cluster(world, site, host, int(port))
         except Unreachable as error:
-            raise context.fail(f'{failed}error creating grpc connection to {package.address}: {error}"') from None
+            return f"error creating grpc connection to {package.address}: {error}"
         variables = component.pod["spec"]["containers"][0].get("env") or () if component else ()
         package_id = next((e.get("value") for e in variables if e["name"] == "CHAINCODE_ID"), None)
         if package_id != package.id:
-            raise context.fail(f'{failed}chaincode registration failed: chaincode id is {package_id}"')
+            return f"chaincode registration failed: chaincode id is {package_id}"
+    return ""

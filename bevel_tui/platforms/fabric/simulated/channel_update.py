@@ -24,8 +24,17 @@ async def update(context: PodContext) -> None:
     admin = _administrator_hash(context)
     channel = await channel_of(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
-    subject = orderer or member
-    if ((orderer in channel.consenters) if orderer else (member in channel.members)) == joins:
+    batch = {
+        key: item
+        for value in json.loads(context.env.get("BATCH", "{}")).values()
+        for key, item in value["value"].items()
+    }
+    subject = "its batch settings" if batch else orderer or member
+    if batch:
+        is_done = batch.items() <= channel.batch.items()
+    else:
+        is_done = ((orderer in channel.consenters) if orderer else (member in channel.members)) == joins
+    if is_done:
         context.log(f"Nothing to do: the configuration of {name} says so of {subject} already.")
         await _store_update(context, NOTHING)
         return
@@ -34,7 +43,13 @@ async def update(context: PodContext) -> None:
         document = _read_update(context, handed)
     else:
         header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
-        document = {"simulated": True, **header, **_make_change(context, member, orderer, joins), "signatures": {}}
+        document = {
+            "simulated": True,
+            "batch": batch,
+            **header,
+            **_make_change(context, member, orderer, joins),
+            "signatures": {},
+        }
     if tuple(document[key] for key in ("channel", "member", "joins", "orderer")) != (name, member, joins, orderer):
         raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
     document["signatures"][context.env.get("CORE_PEER_LOCALMSPID", "")] = admin
@@ -93,16 +108,17 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
     the concerned organizations."""
     name, member, orderer = document["channel"], document["member"], document["orderer"]
     refused = f"Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel '{name}'"
-    group = f"/Channel/{'Orderer' if orderer else 'Application'}"
+    batch = document["batch"]
+    group = f"/Channel/{'Orderer' if orderer or batch else 'Application'}"
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
-    if document["sequence"] != channel.sequence:
+    if not batch and document["sequence"] != channel.sequence:  # batch settings have versions of their own
         raise context.fail(
             f"{refused}: error authorizing update: error validating ReadSet: readset expected key [Group]  {group} at "
             f"version {document['sequence']}, but got version {channel.sequence}"
         )
     administrators = channel.members
-    if orderer:
+    if orderer or batch:
         administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in channel.block["orderer"]}
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
     if len(signed) * 2 <= len(administrators):
@@ -113,7 +129,9 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
         )
     if orderer and member not in signed:
         raise context.fail(f"{refused}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
-    if orderer:
+    if batch:
+        channel.batch |= batch
+    elif orderer:
         _update_consenters(channel, document)
     elif document["joins"]:
         channel.members[member] = document["admin"]
@@ -122,8 +140,11 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
     else:
         del channel.members[member]
         channel.authority_keys.pop(member, None)
-    channel.sequence += 1
-    changed = ["Orderer/ConsensusType"] if orderer else [f"Application/{member}"]
+    if batch:
+        changed = sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
+    else:
+        channel.sequence += 1
+        changed = ["Orderer/ConsensusType"] if orderer else [f"Application/{member}"]
     write_configuration(context, channel, changed, sorted(signed))
     context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
 

@@ -21,6 +21,8 @@ class Definition:
     sequence: int
     init_required: bool
     policy: str
+    #: the content of collections_config.json
+    collections: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +34,8 @@ class WrittenBlock:
     previous: bytes
     data: bytes
     orderer: str
+    #: the validation code of the transaction
+    code: int = 0
 
 
 @dataclass(slots=True)
@@ -51,6 +55,8 @@ class Channel:
     authority_keys: dict[str, str] = field(init=False)
     administrators: dict[str, set[str]] = field(default_factory=dict)
     sequence: int = 0
+    #: the batch settings that updates have set, by their names in the configuration
+    batch: dict[str, Any] = field(default_factory=dict)
     orderers: set[str] = field(default_factory=set)
     peers: set[str] = field(default_factory=set)
     anchors: set[str] = field(default_factory=set)

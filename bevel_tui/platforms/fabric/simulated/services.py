@@ -1,4 +1,4 @@
-"""The answers of simulated operations services and CAs."""
+"""The answers of simulated operations services, CAs and peers."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import base64
 import json
 from typing import TYPE_CHECKING, Any
 
+from bevel_tui.platforms.fabric.simulated.gateway import METHODS
 from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
 from bevel_tui.platforms.fabric.simulated.metrics import metrics_page
 from bevel_tui.sandbox.clock import timestamp
@@ -64,5 +65,6 @@ def _answer_ca(world: World, component: Component, method: str, path: str, body:
 
 SERVICES = PlatformServices(
     http={"fabric-operations": _answer_operations, "fabric-ca": _answer_ca},
+    grpc=METHODS,
     pods={"healthz": lambda world, component: '{"status":"OK"}'},
 )

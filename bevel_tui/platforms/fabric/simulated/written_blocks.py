@@ -8,6 +8,7 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from bevel_tui.platforms.fabric.contracts.messages import encode
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, WrittenBlock
@@ -35,22 +36,30 @@ def write_call(
     `endorsers` are peers by the digest of their certificate.
     """
     identities = (identify_node(context.world, endorser, blocks.PEER_PORT) for endorser in endorsers)
-    transaction = {
+    serialized = [serialize_identity(*identity) for identity in identities]
+    transaction = describe_call(_find_creator(context), chaincode, version, arguments, serialized)
+    return add_block(context.world, channel, {**transaction, "written": list(written)})
+
+
+def describe_call(
+    creator: Mapping[str, str], chaincode: str, version: str, arguments: Sequence[str | bytes], endorsers: Sequence[str]
+) -> dict[str, Any]:
+    """A transaction for `add_block` that reads and writes nothing. `endorsers` are results of `serialize_identity`."""
+    return {
         "type": _CALL,
-        "creator": _find_creator(context),
+        "creator": creator,
         "chaincode": chaincode,
         "version": version,
         "arguments": [
             base64.b64encode(each if isinstance(each, bytes) else each.encode()).decode() for each in arguments
         ],
-        "endorsers": [serialize_identity(*identity) for identity in identities],
+        "endorsers": endorsers,
         "read": [],
-        "written": list(written),
+        "written": [],
         "private": [],
         "event": None,
         "message": "",
     }
-    return _add_block(context.world, channel, transaction)
 
 
 def write_definition(
@@ -63,7 +72,7 @@ def write_definition(
     endorsers: Iterable[str],
 ) -> None:
     """Add a block in which an organization approves the definition of a chaincode, or commits it."""
-    definition = bytes([0x08, *_encode_number(sequence)]) + _encode_field(2, name) + _encode_field(3, version)
+    definition = encode((1, sequence), (2, name), (3, version))
     key = f"_lifecycle/namespaces/fields/{name}/Sequence"
     written = [key] if function == "CommitChaincodeDefinition" else []
     write_call(context, channel, "_lifecycle", (function, definition), endorsers=endorsers, written=written)
@@ -74,27 +83,31 @@ def write_configuration(
 ) -> None:
     """Add a block with an update of the channel's configuration. `signers` are organizations (MSPs). `signer` is the
     certificate of the pod's organization, if the pod does not mount it."""
-    creator = _make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer) if signer else _find_creator(context)
-    _add_block(
+    creator = make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer) if signer else _find_creator(context)
+    add_block(
         context.world, channel, {"type": _CONFIG, "creator": creator, "signers": [*signers], "changed": [*changed]}
     )
 
 
-def _add_block(world: World, channel: Channel, transaction: Mapping[str, Any]) -> str:
+def add_block(world: World, channel: Channel, transaction: Mapping[str, Any], code: int = 0) -> str:
+    """Add a block with one transaction and its validation code. Return the transaction's id, which is made if it has none."""
     number = len(channel.blocks) + 1
     written_at = moment()
     content = json.dumps({**transaction, "number": number, "time": written_at.isoformat()}, sort_keys=True).encode()
-    transaction_id = hashlib.sha256(content).hexdigest() if transaction["type"] == _CALL else ""
+    transaction_id = (
+        str(transaction.get("id") or hashlib.sha256(content).hexdigest()) if transaction["type"] == _CALL else ""
+    )
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     leader = blocks.find_leader(world, channel, orderers)
     identity = identify_node(world, leader, blocks.ORDERER_PORT) if leader else ("", b"")
-    header = _encode_field(1, _encode_field(1, base64.b64decode(serialize_identity(*identity))))
+    header = encode((1, encode((1, base64.b64decode(serialize_identity(*identity))))))
     channel.blocks.append(
         WrittenBlock(
             transaction={**transaction, "id": transaction_id, "time": written_at.strftime("%Y-%m-%dT%H:%M:%S.%fZ")},
             previous=_hash_last_block(channel),
             data=hashlib.sha256(content).digest(),
-            orderer=base64.b64encode(_encode_field(2, header)).decode(),
+            orderer=base64.b64encode(encode((2, header))).decode(),
+            code=code,
         )
     )
     return transaction_id
@@ -121,7 +134,7 @@ def print_block(name: str, channel: Channel, number: int, node: str = "") -> str
         "previous": base64.b64encode(block.previous).decode() or None,
         "data": base64.b64encode(block.data).decode(),
         "orderer": block.orderer,
-        "codes": "AA==",
+        "codes": base64.b64encode(bytes([block.code])).decode(),
         "count": 1,
         "start": 0,
         "identities": identities,
@@ -159,27 +172,15 @@ def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
 
 def serialize_identity(msp: str, certificate: bytes) -> str:
     """An identity as in blocks, in Base64 [fabric-protos: msp/identities.proto, SerializedIdentity]."""
-    return base64.b64encode(_encode_field(1, msp) + _encode_field(2, certificate)).decode()
+    return base64.b64encode(encode((1, msp), (2, certificate))).decode()
 
 
 def _find_creator(context: PodContext) -> dict[str, str]:
     """The administrator whose key the pod mounts."""
     signer = next((data for path, data in context.files.items() if path.endswith("msp/signcerts/server.crt")), b"")
-    return _make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer)
+    return make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer)
 
 
-def _make_creator(msp: str, certificate: bytes) -> dict[str, str]:
+def make_creator(msp: str, certificate: bytes) -> dict[str, str]:
+    """The sender of a transaction, as configtxlator prints it."""
     return {"id_bytes": base64.b64encode(certificate).decode(), "mspid": msp}
-
-
-def _encode_field(number: int, value: str | bytes) -> bytes:
-    content = value.encode() if isinstance(value, str) else value
-    return bytes([number << 3 | 2, *_encode_number(len(content))]) + content
-
-
-def _encode_number(number: int) -> bytes:
-    count = bytearray()
-    while number >= 0x80:
-        count.append(number & 0x7F | 0x80)
-        number >>= 7
-    return bytes([*count, number])

@@ -26,9 +26,11 @@ from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
+from bevel_tui.platforms.fabric.definitions.collections import format_collections
+from bevel_tui.platforms.fabric.definitions.patches import APPROVED_COLLECTIONS, CHANNEL_JOB, LEDGER_SEQUENCE, SERVER_ID
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
-from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role
+from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role, split_by_channel
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.patch_names import (
     CHAINCODE_MATERIAL,
@@ -102,6 +104,18 @@ def releases_of(network: Network, organization: Organization) -> Mapping[str, Ma
     return releases
 
 
+def _choose_definition_patches(chaincode: Chaincode, release: NamedRelease) -> tuple[str, ...]:
+    """The patches of an approval, a commit or a first call that depend on the chaincode's settings."""
+    patches = []
+    if chaincode.source is not None and release.chart != "fabric-chaincode-invoke":
+        patches.append(LEDGER_SEQUENCE)
+    if chaincode.collections and release.chart == "fabric-chaincode-approve":
+        patches.append(APPROVED_COLLECTIONS)
+    if release.channel != chaincode.channels[0]:
+        patches.append(CHANNEL_JOB)
+    return tuple(patches)
+
+
 @dataclass(frozen=True, slots=True)
 class Chaincodes(View):
     """Plans the chaincodes' steps after those of the channels."""
@@ -125,33 +139,48 @@ class Chaincodes(View):
         return list(planned.values())
 
     def lifecycle(self, chaincode: Chaincode) -> list[Step]:
-        members = [o for o in self.network.organizations if o.name in chaincode.organizations]
+        """Each organization runs and installs a chaincode once, and approves it on each of its channels."""
         planned: list[Step] = []
-        approvals: list[str] = []
-        servers: list[str] = []
-        for organization in members:
+        approvals: dict[str | None, list[str]] = {}
+        servers: dict[str, str] = {}
+        for organization in self.members(chaincode):
             secret = self.credentials(organization, chaincode)
             planned += [secret] if secret else []
             releases = releases_of(self.network, organization)[chaincode.name]
             installs: list[ReleaseStep] = []
             for release in releases.get("server", ()):
                 server = self.server(organization, chaincode, release)
-                servers.append(server.id)
+                servers[organization.name] = server.id
                 planned.append(server)
             for release in releases["install"]:
                 installs.append(self.install(organization, chaincode, release, installs, secret))
-            approval = self.approve(organization, chaincode, releases["approve"][0], installs)
-            approvals.append(approval.id)
-            planned += [*installs, approval]
-        committer = next(o for o in members if o.name == chaincode.organizations[0])
-        releases = releases_of(self.network, committer)[chaincode.name]
+            planned += installs
+            for release in releases["approve"]:
+                approval = self.approve(organization, chaincode, release, installs)
+                approvals.setdefault(release.channel, []).append(approval.id)
+                planned.append(approval)
+        for definition in split_by_channel(self.network, chaincode):
+            planned += self.commit(definition, approvals[definition.channel], servers)
+        return planned
+
+    def members(self, chaincode: Chaincode) -> list[Organization]:
+        """The organizations that run a chaincode, in the order of the preset."""
+        return [o for o in self.network.organizations if o.name in chaincode.organizations]
+
+    def commit(self, definition: Chaincode, approvals: Sequence[str], servers: Mapping[str, str]) -> list[Step]:
+        """The commit and the first call on one channel. `servers` are steps by organization."""
+        members = self.members(definition)
+        committer = next(o for o in members if o.name == definition.organizations[0])
+        releases = releases_of(self.network, committer)[definition.name]
         authorities = [self.authority(o, committer) for o in members if o.name != committer.name]
-        planned += authorities
-        handed = [authority.id for authority in authorities]
-        commit = self.endorsed(committer, chaincode, releases["commit"][0], members, (*approvals, *handed))
-        planned.append(commit)
-        for release in releases.get("invoke", ()):
-            planned.append(self.endorsed(committer, chaincode, release, members, (commit.id, *servers)))
+        running = tuple(servers[member.name] for member in members if member.name in servers)
+        # an image that was just built may not start, and must then not become the channel's definition
+        needs = (*approvals, *(authority.id for authority in authorities), *(running if definition.source else ()))
+        planned: list[Step] = [*authorities]
+        for release in (*releases["commit"], *releases.get("invoke", ())):
+            if release.channel == definition.channel:
+                planned.append(self.endorsed(committer, definition, release, members, needs))
+                needs = (planned[-1].id, *running)
         return planned
 
     # ------------------------------------------------------------ inputs of Jobs
@@ -318,17 +347,23 @@ class Chaincodes(View):
             "service": {"servicetype": "ClusterIP"},
         }
         needs = (self.step_id(organization, self.of_role(organization, "ca")[0].name),)
-        return restrict_pods(self.plan_release(organization, release, values, needs), organization)
+        patches = () if chaincode.source is None else (SERVER_ID,)
+        return restrict_pods(self.plan_release(organization, release, values, needs, patches), organization)
 
     def definition(self, chaincode: Chaincode) -> dict[str, Any]:
         """The definition that all organizations must approve."""
         policy = chaincode.endorsement
+        private_data: dict[str, Any] = {"enabled": bool(chaincode.collections)}
+        if chaincode.collections:
+            private_data["collectionsconfig"] = base64.b64encode(
+                format_collections(chaincode.collections).encode()
+            ).decode()
         return {
             "sequence": chaincode.sequence,
             "initrequired": chaincode.init is not None,
             # the script evaluates it, so the parentheses need quotes
             "endorsementpolicies": f'\\"{policy}\\"' if policy else "",
-            "pdc": {"enabled": False},
+            "pdc": private_data,
         }
 
     def approve(
@@ -342,7 +377,7 @@ class Chaincodes(View):
         joins = self.of_role(organization, "join")
         join = next(join for join in joins if (join.peer, join.channel) == (peer, channel))
         needs = (*(step.id for step in installs), self.step_id(organization, join.name))
-        patches = (CHAINCODE_MATERIAL, PEER_WAIT, KEPT_APPROVAL)
+        patches = (CHAINCODE_MATERIAL, PEER_WAIT, KEPT_APPROVAL, *_choose_definition_patches(chaincode, release))
         return self.plan_release(organization, release, values, needs, patches)
 
     def authority(self, source: Organization, target: Organization) -> HandoffStep:
@@ -392,7 +427,7 @@ class Chaincodes(View):
     ) -> ReleaseStep:
         """The commit and the first call, which are sent to a peer of every participating organization."""
         peer, channel = release.peer or "peer0", release.channel or ""
-        patches: tuple[str, ...] = (CHAINCODE_MATERIAL, PEER_WAIT)
+        patches = (CHAINCODE_MATERIAL, PEER_WAIT, *_choose_definition_patches(chaincode, release))
         if release.chart == "fabric-chaincode-invoke":
             patches = (*patches, INIT_ONCE)
             # without endorsementpolicies, because the script would build an invalid command from them

@@ -1,24 +1,31 @@
-"""Steps for organizations and orderers that join or leave an existing channel.
+"""Steps for organizations and orderers that join or leave an existing channel, and for a channel's batch settings.
 
 A new organization describes itself with a release of Bevel's fabric-genesis in its own namespace, which creates only
 its part of a configuration (``<org>-new-data``). The first signer gets this part, and each signer passes the update
 to the next. Then the new peers join. A new orderer joins as a follower first, and an update makes it a consenter, one
 orderer at a time. `channel_members` defines the signers.
+
+A new channel also gets its batch settings by an update, so that one mechanism serves new and running channels.
 """
 
 from __future__ import annotations
 
+import json
+import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.step_ids import namespace_id
-from bevel_tui.platforms.fabric import channel_update_chart
-from bevel_tui.platforms.fabric.channel_members import Update
+from bevel_tui.platforms.fabric import channel_update_chart, placeholders
+from bevel_tui.platforms.fabric.channel_members import Update, majority
 from bevel_tui.platforms.fabric.history import channels_of
-from bevel_tui.platforms.fabric.steps import planner
+from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
+from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
 from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
@@ -30,10 +37,15 @@ DEFINITION = "definition"
 
 
 @dataclass(frozen=True, slots=True)
-class Updates(View):
-    """Plans the updates of a network with a past, after all other steps."""
+class BatchUpdate(Update):
+    """An update of a channel's batch settings. It needs no record, because its number follows from the settings."""
 
-    past: Past
+    batch: Batch = Batch()  # noqa: RUF009 - immutable
+
+
+@dataclass(frozen=True, slots=True)
+class Signatures(View):
+    """Plans the Jobs that make, sign and submit an update."""
 
     def organization(self, name: str) -> Organization | None:
         """The organization with this name, if it is still in the network."""
@@ -43,88 +55,6 @@ class Updates(View):
         """The signers that are still in the network."""
         organizations = (self.organization(name) for name in update.signers)
         return tuple(o for o in organizations if o is not None)
-
-    def admitted(self) -> dict[tuple[str, str], str]:
-        """The step after which an organization is a member of a channel, by (organization, channel)."""
-        return {
-            (update.organization, update.channel): self.step_id(self.signers(update)[-1], name_of(update))
-            for update in channels_of(self.past).updates
-            if update.joins
-            and not update.orderer
-            and self.organization(update.organization) is not None
-            and self.signers(update)
-        }
-
-    def steps(self, planned: Sequence[Step]) -> list[Step]:
-        """`planned` without unnecessary steps of new members, and with the updates that add and remove members."""
-        joins = self.joins()
-        steps_by_id: dict[str, Step] = {}
-        for step in planned:
-            if isinstance(step, ReleaseStep) and step.id in joins:
-                steps_by_id[step.id] = join_after_update(step, joins[step.id])
-            elif not (isinstance(step, HandoffStep) and step.target_step in joins):
-                steps_by_id[step.id] = step
-        defined: dict[str, ReleaseStep] = {}
-        for update in channels_of(self.past).updates:
-            newcomer = None if update.orderer else self.organization(update.organization)
-            came = update.joins or update.organization not in channels_of(self.past).participants.get(
-                update.channel, ()
-            )
-            if newcomer is not None and came:
-                defined[newcomer.name] = self.definition(newcomer)
-        steps_by_id |= {step.id: step for step in defined.values()}
-        previous: dict[str, str] = {}
-        for update in sorted(channels_of(self.past).updates, key=lambda u: (u.channel, u.number)):
-            steps = self.update(
-                update,
-                None if update.orderer else defined.get(update.organization),
-                planned,
-                previous.get(update.channel),
-            )
-            steps_by_id |= {step.id: step for step in steps}
-            if steps:
-                previous[update.channel] = steps[-1].id
-        return list(steps_by_id.values())
-
-    def joins(self) -> dict[str, str]:
-        """The joins of new members' peers, each with the step that adds the organization."""
-        return {
-            self.step_id(organization, release.name): admitted
-            for (name, channel), admitted in self.admitted().items()
-            if (organization := self.organization(name)) is not None
-            for release in self.of_role(organization, "join")
-            if release.channel == channel
-        }
-
-    def definition(self, organization: Organization) -> ReleaseStep:
-        """Bevel's genesis chart without channels and with one new organization: ``configtxgen -printOrg``."""
-        peers = self.of_role(organization, "peer")
-        values = {
-            "global": self.globals(organization),
-            "organizations": [
-                {
-                    "name": organization.name,
-                    "peers": [{"name": p.name, "peerAddress": self.address(organization, p.name, 7051)} for p in peers],
-                }
-            ],
-            # without orderers, so the settings for consensus are not used
-            "consensus": "none",
-            "channels": [],
-            "add_new_org": True,
-            "newOrgs": [{"name": organization.name}],
-            "settings": {"generateGenesis": False, "removeConfigMapOnDelete": False},
-        }
-        name = f"{organization.name}-new-data"
-        ref = ObjectRef("v1", "ConfigMap", name, self.namespace(organization))
-        return self.release(
-            organization,
-            NamedRelease(DEFINITION, "genesis", "fabric-genesis"),
-            values,
-            (self.step_id(organization, peers[0].name),),
-            produces=(Produced(ref, (name,), keep=True),),
-            once=True,
-            about=f"it describes {organization.name} for the channels that it joins",
-        )
 
     def update(
         self, update: Update, definition: ReleaseStep | None, planned: Sequence[Step], previous: str | None
@@ -156,6 +86,14 @@ class Updates(View):
                 "makes": previous_signing is None,
                 "submits": index == len(signers) - 1,
             }
+            if isinstance(update, BatchUpdate):
+                update_values["batch"] = _format_batch(update.batch)
+                # a peer can only join when the channel has a leader, which the update needs, too
+                needs += [
+                    self.step_id(signer, join.name)
+                    for join in self.of_role(signer, "join")
+                    if join.channel == update.channel
+                ]
             if update.orderer:
                 update_values |= self._orderer_values(update)
                 if previous_signing is None and update.joins:
@@ -268,6 +206,95 @@ class Updates(View):
         )
 
 
+@dataclass(frozen=True, slots=True)
+class Updates(Signatures):
+    """Plans the updates of a network with a past, after all other steps."""
+
+    past: Past
+
+    def admitted(self) -> dict[tuple[str, str], str]:
+        """The step after which an organization is a member of a channel, by (organization, channel)."""
+        return {
+            (update.organization, update.channel): self.step_id(self.signers(update)[-1], name_of(update))
+            for update in channels_of(self.past).updates
+            if update.joins
+            and not update.orderer
+            and self.organization(update.organization) is not None
+            and self.signers(update)
+        }
+
+    def steps(self, planned: Sequence[Step]) -> list[Step]:
+        """`planned` without unnecessary steps of new members, and with the updates that add and remove members."""
+        joins = self.joins()
+        steps_by_id: dict[str, Step] = {}
+        for step in planned:
+            if isinstance(step, ReleaseStep) and step.id in joins:
+                steps_by_id[step.id] = join_after_update(step, joins[step.id])
+            elif not (isinstance(step, HandoffStep) and step.target_step in joins):
+                steps_by_id[step.id] = step
+        defined: dict[str, ReleaseStep] = {}
+        for update in channels_of(self.past).updates:
+            newcomer = None if update.orderer else self.organization(update.organization)
+            came = update.joins or update.organization not in channels_of(self.past).participants.get(
+                update.channel, ()
+            )
+            if newcomer is not None and came:
+                defined[newcomer.name] = self.definition(newcomer)
+        steps_by_id |= {step.id: step for step in defined.values()}
+        previous: dict[str, str] = {}
+        for update in sorted(channels_of(self.past).updates, key=lambda u: (u.channel, u.number)):
+            steps = self.update(
+                update,
+                None if update.orderer else defined.get(update.organization),
+                planned,
+                previous.get(update.channel),
+            )
+            steps_by_id |= {step.id: step for step in steps}
+            if steps:
+                previous[update.channel] = steps[-1].id
+        return list(steps_by_id.values())
+
+    def joins(self) -> dict[str, str]:
+        """The joins of new members' peers, each with the step that adds the organization."""
+        return {
+            self.step_id(organization, release.name): admitted
+            for (name, channel), admitted in self.admitted().items()
+            if (organization := self.organization(name)) is not None
+            for release in self.of_role(organization, "join")
+            if release.channel == channel
+        }
+
+    def definition(self, organization: Organization) -> ReleaseStep:
+        """Bevel's genesis chart without channels and with one new organization: ``configtxgen -printOrg``."""
+        peers = self.of_role(organization, "peer")
+        values = {
+            "global": self.globals(organization),
+            "organizations": [
+                {
+                    "name": organization.name,
+                    "peers": [{"name": p.name, "peerAddress": self.address(organization, p.name, 7051)} for p in peers],
+                }
+            ],
+            # without orderers, so the settings for consensus are not used
+            "consensus": "none",
+            "channels": [],
+            "add_new_org": True,
+            "newOrgs": [{"name": organization.name}],
+            "settings": {"generateGenesis": False, "removeConfigMapOnDelete": False},
+        }
+        name = f"{organization.name}-new-data"
+        ref = ObjectRef("v1", "ConfigMap", name, self.namespace(organization))
+        return self.release(
+            organization,
+            NamedRelease(DEFINITION, "genesis", "fabric-genesis"),
+            values,
+            (self.step_id(organization, peers[0].name),),
+            produces=(Produced(ref, (name,), keep=True),),
+            once=True,
+            about=f"it describes {organization.name} for the channels that it joins",
+        )
+
+
 def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
     """A new member's peer joins after the update that adds its organization. The update contains the anchor peer, so
     the join needs none of the genesis' transactions (2.2) and sets no anchor."""
@@ -275,11 +302,14 @@ def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
     needs = (*(need for need in step.needs if not need.startswith("handoff/anchor-tx/")), admitted)
     late = replace(step, values={**step.values, "peer": peer}, needs=needs, files=())
     forms = earlier_forms(late.chart, late.values, late.patches)
-    return release_steps.finish_step(late, planner.manifests(late), planner.behaviours[late.chart], earlier=forms)
+    return release_steps.finish_step(late, placeholders.manifests(late), BEHAVIOURS[late.chart], earlier=forms)
 
 
 def describe_update(update: Update) -> str:
     """What an update does and who signs it."""
+    if isinstance(update, BatchUpdate):
+        settings = ", ".join(f"{name} {value}" for name, value in update.batch if value is not None)
+        return f"channel {update.channel} gets the batch settings {settings}, signed by {', '.join(update.signers)}"
     subject = f"{update.orderer} of {update.organization}" if update.orderer else update.organization
     group = "the orderers of" if update.orderer else "channel"
     change = (
@@ -296,3 +326,30 @@ def name_of(update: Update) -> str:
 def add_update_steps(network: Network, past: Past, planned: Sequence[Step]) -> list[Step]:
     """`planned` with the updates of the channels' members."""
     return Updates(network, past).steps(planned) if channels_of(past).updates else list(planned)
+
+
+def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
+    """The steps that give the channels their batch settings. A majority of the organizations with orderers signs."""
+    signatures = Signatures(network)
+    signers = tuple(organization.name for organization in signatures.orderers[: majority(signatures.orderers)])
+    steps: list[Step] = []
+    for channel in channels(network):
+        if channel.batch is None or channel.batch == Batch():
+            continue
+        # above the numbers of other updates
+        number = 10**7 + zlib.crc32(_format_batch(channel.batch).encode()) % (9 * 10**7)
+        update = BatchUpdate(channel.name, number, signers[0], joins=False, signers=signers, batch=channel.batch)
+        steps += signatures.update(update, None, planned, None)
+    return steps
+
+
+def _format_batch(batch: Batch) -> str:
+    """The stated settings as JSON, in the form of the group Orderer in a channel's configuration."""
+    size = {
+        "max_message_count": batch.max_messages,
+        "preferred_max_bytes": batch.preferred_kib and batch.preferred_kib * 1024,
+    }
+    values: dict[str, dict[str, Any]] = {"BatchTimeout": {"timeout": batch.timeout}, "BatchSize": size}
+    return json.dumps(
+        {name: {"value": {key: item for key, item in value.items() if item}} for name, value in values.items()}
+    )

@@ -53,7 +53,7 @@ def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
                 replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
             )
         elif isinstance(step, ReleaseStep):
-            changed_steps.append(_late_peer(step, network, past))
+            changed_steps.append(_late_definition(_late_peer(step, network, past), past))
         else:
             changed_steps.append(step)
     for name in later:
@@ -223,6 +223,17 @@ def _late_peer(step: ReleaseStep, network: Network, past: Past) -> ReleaseStep:
     if step.chart == "fabric-peernode":
         return _same_cli(step, organization, old_organization)
     return step
+
+
+def _late_definition(step: ReleaseStep, past: Past) -> ReleaseStep:
+    """An approval or a commit on a channel that got its chaincode later, and therefore has a lower sequence."""
+    if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
+        return step
+    chaincode = step.values["chaincode"]
+    numbers = channels_of(past).sequences.get(f"{chaincode['name']}/{step.values['channel']['name']}")
+    if numbers is None or numbers.first == 1:
+        return step
+    return _with_values(step, {"chaincode": {"sequence": chaincode["sequence"] - numbers.first + 1}})
 
 
 def _same_cli(step: ReleaseStep, organization: Organization, old_organization: Organization) -> ReleaseStep:

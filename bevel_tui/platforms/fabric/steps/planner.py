@@ -14,6 +14,7 @@ from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.fabric import monitoring, placeholders
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
+from bevel_tui.platforms.fabric.steps.channel_updates import plan_batch_updates
 from bevel_tui.platforms.fabric.steps.channels import Channels
 from bevel_tui.platforms.fabric.steps.organizations import Organizations
 from bevel_tui.records.network import Network
@@ -35,7 +36,14 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
     connections by host name."""
     organizations = Organizations(network)
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
-    return (*planned, *Channels(network).steps(), *Chaincodes(network).steps(), *_build_monitoring(network, planned))
+    channel_steps = Channels(network).steps()
+    return (
+        *planned,
+        *channel_steps,
+        *plan_batch_updates(network, channel_steps),
+        *Chaincodes(network).steps(),
+        *_build_monitoring(network, planned),
+    )
 
 
 def _build_monitoring(network: Network, planned: Sequence[Step]) -> Iterator[Step]:

@@ -1,0 +1,156 @@
+"""Build and push the images of the user's own code, before a deployment changes anything.
+
+The user's builder does the work, with its own logins, certificates and cache. An image that runs already is not built again, so an
+unchanged preset needs no builder.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import tempfile
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.secret_references import environment_without_secrets
+from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.helm.child_process import die_with_parent, reap
+from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.readiness import judge_readiness
+from bevel_tui.network.model import Network
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.image_build import ImageBuild
+from bevel_tui.records.objects import get_labels
+from bevel_tui.records.preset_problem import printable
+
+BUILDERS = ("docker", "podman", "buildah")
+#: the environment variable with the builder to use
+BUILDER_VARIABLE = "BEVEL_TUI_BUILDER"
+#: `Notice.code`: a simulated cluster does not run the user's code
+CODE_NOT_RUN = "code-not-run"
+#: the last lines of a builder's output that an error shows
+_SHOWN_LINES = 25
+#: seconds within which a builder must say that it works
+_PATIENCE = 30
+
+
+def read_versions(network: Network) -> Network:
+    """Return the network with the versions of its source folders. Raises BevelError."""
+    sources = platform(network.platform.type).sources()
+    return network if sources is None else sources.read_versions(network)
+
+
+async def build_images(run: Run) -> None:
+    """Build and push each image that no cluster runs yet. Raises BevelError."""
+    sources = platform(run.network.platform.type).sources()
+    environment = environment_without_secrets(run.plan.steps)
+    for build in sources.list_builds(run.network) if sources else ():
+        clusters = [run.clusters[name] for name in dict(build.deployments)]
+        if all(access.simulation is not None for access in clusters):
+            text = (
+                f"The sandbox neither builds nor runs your code. It only simulates the deployment of {build.subject}."
+            )
+            run.emit(Notice(text=text, code=CODE_NOT_RUN))
+        elif not await _is_running(build, run.clusters):
+            builder = await choose_builder(build, environment)
+            architecture = await _find_architecture(clusters)
+            run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
+            await build_and_push(build, builder, architecture, environment)
+            run.emit(Notice(text=f"Pushed {build.image}"))
+
+
+async def _is_running(build: ImageBuild, clusters: Mapping[str, Access]) -> bool:
+    """Whether a ready Deployment proves that the registry has the image."""
+    for name, ref in build.deployments:
+        try:
+            deployment = await clusters[name].client.get(ref)
+        except ApiError as error:
+            raise cluster_error(clusters[name].client, error) from None
+        if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
+            continue
+        if any(
+            container.get("image") == build.image for container in deployment["spec"]["template"]["spec"]["containers"]
+        ):
+            return True
+    return False
+
+
+async def _find_architecture(clusters: Sequence[Access]) -> str:
+    """Return the architecture of most nodes. It is amd64 for users who may not list nodes."""
+    counts = Counter[str]()
+    for access in clusters:
+        try:
+            nodes = await access.client.list("v1", "Node", None)
+        except ApiError:
+            continue
+        counts.update(get_labels(node).get("kubernetes.io/arch", "amd64") for node in nodes)
+    return counts.most_common(1)[0][0] if counts else "amd64"
+
+
+async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> str:
+    """Return the first builder that works: docker is often installed without a running daemon. Raises BevelError(USAGE)."""
+    chosen = os.environ.get(BUILDER_VARIABLE)
+    reasons = []
+    for builder in (chosen,) if chosen else BUILDERS:
+        if shutil.which(builder) is None:
+            reasons.append(f"{builder}: not found on the PATH")
+            continue
+        try:
+            code, lines = await asyncio.wait_for(_run_builder([builder, "info"], environment), _PATIENCE)
+        except TimeoutError:
+            code, lines = 1, [f"no response within {_PATIENCE} s"]
+        if code == 0:
+            return builder
+        reasons.append(f"{builder}: {lines[-1] if lines else f'exit code {code}'}")
+    raise BevelError(
+        Code.USAGE,
+        f"No image builder works on this machine, so {build.subject} cannot be built.",
+        details=tuple(reasons),
+        remedy="Install or start docker, podman or buildah. The clusters are unchanged.",
+    )
+
+
+async def build_and_push(build: ImageBuild, builder: str, architecture: str, environment: Mapping[str, str]) -> None:
+    """Raises BevelError(BUILD_FAILED) with the end of the builder's output."""
+    with tempfile.TemporaryDirectory(prefix="bevel-tui-build-") as folder:
+        await asyncio.to_thread(build.write_context, Path(folder), architecture)
+        options = ["--platform", f"linux/{architecture}", "-f", str(Path(folder, "Dockerfile")), "-t", build.image]
+        code, lines = await _run_builder([builder, "build", *options, folder], environment)
+    if code:
+        raise BevelError(Code.BUILD_FAILED, f"{builder} could not build {build.subject}.", details=tuple(lines))
+    code, lines = await _run_builder([builder, "push", build.image], environment)
+    if code:
+        raise BevelError(
+            Code.BUILD_FAILED,
+            f"{builder} could not push {build.image}.",
+            details=tuple(lines),
+            remedy=f"The clusters are unchanged. Check the registry's name, and log in: {builder} login {build.image.partition('/')[0]}",
+        )
+
+
+async def _run_builder(command: Sequence[str], environment: Mapping[str, str]) -> tuple[int, list[str]]:
+    """Return the exit code and the last lines of the output. Cancellation ends the process."""
+    try:
+        process = await asyncio.create_subprocess_exec(
+            *command,
+            stdin=asyncio.subprocess.DEVNULL,
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.STDOUT,
+            env=environment,
+            start_new_session=True,
+            preexec_fn=die_with_parent,
+        )
+    except OSError as error:
+        return 1, [str(error)]
+    try:
+        output, _ = await process.communicate()
+    finally:
+        await reap(process)
+    lines = [line for line in output.decode(errors="replace").expandtabs().splitlines() if line.strip()]
+    return process.returncode or 0, [printable(line, 300) for line in lines[-_SHOWN_LINES:]]

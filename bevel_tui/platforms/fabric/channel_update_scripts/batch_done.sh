@@ -1,0 +1,6 @@
+# shellcheck shell=sh
+if jq -e --argjson batch "${BATCH}" '.channel_group.groups.Orderer.values | . == . * $batch' config.json > /dev/null; then
+  echo "Nothing to do: ${CHANNEL_NAME} has these batch settings already."
+  echo none > update.base64
+  exit 0
+fi

@@ -1,0 +1,156 @@
+"""The messages of a peer's Gateway service [fabric-protos: gateway/gateway.proto, peer/proposal.proto, common/common.proto]. Pure.
+
+Fabric has no maintained library for Python, and a call needs only a few fields. They are addressed by their numbers.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+
+from bevel_tui.platforms.fabric.ledger.ledger_identities import read_fields
+
+EVALUATE, ENDORSE, SUBMIT, COMMIT_STATUS = (
+    f"/gateway.Gateway/{name}" for name in ("Evaluate", "Endorse", "Submit", "CommitStatus")
+)
+_ENDORSER_TRANSACTION = 3
+#: the order of each curve that Fabric supports (FIPS 186-4)
+_ORDERS = {
+    "secp256r1": 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551,
+    "secp384r1": 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFC7634D81F4372DDF581A0DB248B0A77AECEC196ACCC52973,
+}
+
+
+def encode(*fields: tuple[int, int | str | bytes]) -> bytes:
+    """A protobuf message from numbers and values. Zeros are omitted, as peers do when they encode a message again."""
+    message = bytearray()
+    for number, value in fields:
+        if isinstance(value, int):
+            message += _encode_number(number << 3) + _encode_number(value) if value else b""
+        else:
+            content = value.encode(errors="surrogateescape") if isinstance(value, str) else value
+            message += _encode_number(number << 3 | 2) + _encode_number(len(content)) + content
+    return bytes(message)
+
+
+def _encode_number(number: int) -> bytes:
+    digits = bytearray()
+    while number >= 0x80:
+        digits.append(number & 0x7F | 0x80)
+        number >>= 7
+    return bytes([*digits, number])
+
+
+def read_bytes(message: bytes, *path: int) -> bytes:
+    """The field at a path of numbers through nested messages. Empty if it is missing."""
+    for number in path:
+        message = read_fields(message).get(number, [b""])[0]
+    return message
+
+
+def read_text(message: bytes, *path: int) -> str:
+    """Like `read_bytes`, for a string."""
+    return read_bytes(message, *path).decode(errors="replace")
+
+
+def read_number(message: bytes, *path: int) -> int:
+    """Like `read_bytes`, for a number."""
+    return int.from_bytes(read_bytes(message, *path), "little")
+
+
+@dataclass(frozen=True, slots=True)
+class Signer:
+    """A user of an organization. `certificate` and `key` are PEM."""
+
+    msp: str
+    certificate: bytes
+    key: bytes = field(repr=False)
+
+    @property
+    def identity(self) -> bytes:
+        """The message SerializedIdentity."""
+        return encode((1, self.msp), (2, self.certificate))
+
+    def sign(self, message: bytes) -> bytes:
+        """The signature with the lower of its two forms: Fabric accepts no other. Raises ValueError for an unusable key."""
+        key = serialization.load_pem_private_key(self.key, None)
+        if not isinstance(key, ec.EllipticCurvePrivateKey) or key.curve.name not in _ORDERS:
+            raise ValueError("it is no ECDSA key")
+        r, s = utils.decode_dss_signature(key.sign(message, ec.ECDSA(hashes.SHA256())))
+        return utils.encode_dss_signature(r, min(s, _ORDERS[key.curve.name] - s))
+
+
+@dataclass(frozen=True, slots=True)
+class Proposal:
+    """A call of a chaincode. `arguments` begin with the function. `endorsers` are MSP ids; without them, the peer chooses."""
+
+    channel: str
+    chaincode: str
+    arguments: Sequence[str | bytes]
+    transient: Mapping[str, bytes] = field(default_factory=dict, repr=False)
+    endorsers: Sequence[str] = ()
+
+
+def make_proposal_request(proposal: Proposal, signer: Signer, nonce: bytes, seconds: int) -> tuple[str, bytes]:
+    """The transaction's id, and the request for `EVALUATE` or `ENDORSE`. `seconds` is the time since the epoch."""
+    transaction = hashlib.sha256(nonce + signer.identity).hexdigest()
+    chaincode_id = encode((2, proposal.chaincode))
+    channel_header = encode(
+        (1, _ENDORSER_TRANSACTION),
+        (3, encode((1, seconds))),
+        (4, proposal.channel),
+        (5, transaction),
+        (7, encode((2, chaincode_id))),
+    )
+    header = encode((1, channel_header), (2, encode((1, signer.identity), (2, nonce))))
+    specification = encode((2, chaincode_id), (3, encode(*((1, argument) for argument in proposal.arguments))))
+    transient = [(2, encode((1, key), (2, value))) for key, value in proposal.transient.items()]
+    content = encode((1, header), (2, encode((1, encode((1, specification))), *transient)))
+    signed = encode((1, content), (2, signer.sign(content)))
+    return transaction, encode(
+        (1, transaction), (2, proposal.channel), (3, signed), *((4, msp) for msp in proposal.endorsers)
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class Endorsed:
+    """A transaction that only lacks its sender's signature. `event` is a name and a payload; the name is empty without one."""
+
+    payload: bytes
+    result: bytes
+    event: tuple[str, bytes]
+    endorsers: tuple[str, ...]
+
+
+def read_endorsed(response: bytes) -> Endorsed:
+    """The response to `ENDORSE`."""
+    payload = read_bytes(response, 1, 1)
+    # Payload.data, Transaction.actions, TransactionAction.payload, ChaincodeActionPayload.action
+    endorsed_action = read_bytes(payload, 2, 1, 2, 2)
+    # proposal_response_payload, ProposalResponsePayload.extension
+    action = read_bytes(endorsed_action, 1, 2)
+    endorsers = tuple(read_text(endorsement, 1, 1) for endorsement in read_fields(endorsed_action).get(2, ()))
+    return Endorsed(payload, read_bytes(action, 3, 3), (read_text(action, 2, 3), read_bytes(action, 2, 4)), endorsers)
+
+
+def make_submit_request(transaction: str, channel: str, endorsed: Endorsed, signer: Signer) -> bytes:
+    """The request for `SUBMIT`."""
+    return encode(
+        (1, transaction), (2, channel), (3, encode((1, endorsed.payload), (2, signer.sign(endorsed.payload))))
+    )
+
+
+def make_status_request(transaction: str, channel: str, signer: Signer) -> bytes:
+    """The request for `COMMIT_STATUS`."""
+    request = encode((1, transaction), (2, channel), (3, signer.identity))
+    return encode((1, request), (2, signer.sign(request)))
+
+
+def read_refusals(details: bytes) -> list[str]:
+    """Who refused and why, one line for each node, from the details of a failed call."""
+    refusals = (read_bytes(entry, 2) for entry in read_fields(details).get(3, ()))
+    return [f"{read_text(refusal, 2)} at {read_text(refusal, 1)}: {read_text(refusal, 3)}" for refusal in refusals]

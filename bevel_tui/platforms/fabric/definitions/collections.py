@@ -1,0 +1,60 @@
+"""Private data collections in the JSON format of Fabric's option ``--collections-config``. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+from typing import Any
+
+from bevel_tui.platforms.fabric.definitions.policies import parse_policy
+from bevel_tui.platforms.fabric.settings import Collection
+
+#: Fabric's key -> the preset's field, and the value that Fabric uses without the key
+_KEYS: dict[str, tuple[str, Any]] = {
+    "requiredPeerCount": ("required_peers", 0),
+    "maxPeerCount": ("max_peers", 1),
+    "blockToLive": ("blocks_to_live", 0),
+    "memberOnlyRead": ("member_only_read", False),
+    "memberOnlyWrite": ("member_only_write", False),
+}
+
+
+def format_collections(collections: Iterable[Collection]) -> str:
+    """The content of the file, in one line."""
+    entries = []
+    for collection in collections:
+        members = ",".join(f"'{name}MSP.member'" for name in collection.organizations)
+        entry: dict[str, Any] = {"name": collection.name, "policy": f"OR({members})"}
+        entry |= {key: getattr(collection, field) for key, (field, _) in _KEYS.items()}
+        if collection.endorsement:
+            entry["endorsementPolicy"] = {"signaturePolicy": collection.endorsement}
+        entries.append(entry)
+    return json.dumps(entries)
+
+
+def parse_collections(text: str) -> list[dict[str, Any]]:
+    """The collections in a file, as data for `Collection`. Raises ValueError with a sentence for users."""
+    try:
+        entries = json.loads(text)
+    except (ValueError, RecursionError) as error:
+        raise ValueError(f"it is not JSON: {error}") from None
+    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
+        raise ValueError("it is not a list of collections")
+    return [_parse_collection(entry) for entry in entries]
+
+
+def _parse_collection(entry: dict[str, Any]) -> dict[str, Any]:
+    name = entry.get("name")
+    try:
+        principals = parse_policy(str(entry.get("policy", ""))[:2000]).list_principals()
+    except ValueError as error:
+        raise ValueError(f"the policy of collection {name} is not valid: {error}") from None
+    organizations = dict.fromkeys(principal.msp.removesuffix("MSP").lower() for principal in principals)
+    collection = {"name": name, "organizations": tuple(organizations)}
+    collection |= {field: entry.get(key, default) for key, (field, default) in _KEYS.items()}
+    endorsement = entry.get("endorsementPolicy")
+    if endorsement:
+        if not isinstance(endorsement, dict) or endorsement.get("channelConfigPolicy"):
+            raise ValueError(f"the endorsementPolicy of collection {name} must be a signaturePolicy")
+        collection["endorsement"] = endorsement.get("signaturePolicy") or None
+    return collection

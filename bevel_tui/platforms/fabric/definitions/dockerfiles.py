@@ -1,0 +1,104 @@
+"""The Dockerfile for a chaincode folder that has none. Pure.
+
+Each image starts the chaincode as a server, as a user other than root. It needs no particular user, and writes only to /tmp.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from pathlib import PurePosixPath
+
+_USER = "USER 65532:65532"
+_GO = "docker.io/library/golang:1.26"
+_NODE = "docker.io/library/node:22-slim"
+_MAVEN = "docker.io/library/maven:3.9-eclipse-temurin-21"
+_GRADLE = "docker.io/library/gradle:8-jdk21"
+_JAVA = "docker.io/library/eclipse-temurin:21-jre"
+#: the files at the top of a folder that tell how to build it
+PROJECT_FILES = ("Dockerfile", "go.mod", "package.json", "pom.xml", "build.gradle", "build.gradle.kts")
+
+
+def make_dockerfile(files: Mapping[str, bytes], main_directory: str, architecture: str, own_architecture: str) -> bytes:
+    """The Dockerfile for these files, by their paths. Compilers run with `own_architecture`, because emulation is slow.
+
+    Raises ValueError with a sentence for users if the files are no chaincode that can run as a server.
+    """
+    compiler = f"FROM --platform=linux/{own_architecture}"
+    if "Dockerfile" in files:
+        return files["Dockerfile"]
+    if "go.mod" in files:
+        lines = _build_go(compiler, _find_main_package(files, main_directory), architecture)
+    elif "package.json" in files:
+        lines = _build_node(files)
+    elif "pom.xml" in files:
+        lines = _build_java(f"{compiler} {_MAVEN}", "mvn --batch-mode --quiet -DskipTests package", "target")
+    elif "build.gradle" in files or "build.gradle.kts" in files:
+        lines = _build_java(f"{compiler} {_GRADLE}", "gradle --no-daemon --quiet shadowJar", "build/libs")
+    else:
+        raise ValueError(f"it has none of {', '.join(PROJECT_FILES)}")
+    return "".join(f"{line}\n" for line in lines).encode()
+
+
+def _find_main_package(files: Mapping[str, bytes], main_directory: str) -> str:
+    """The top folder if it has the main package, or else `main_directory`."""
+    own_code = {
+        PurePosixPath(path): content
+        for path, content in files.items()
+        if path.endswith(".go") and not path.endswith("_test.go") and not path.startswith("vendor/")
+    }
+    if any(b"shim.Start(" in code for code in own_code.values()) and not any(
+        b"ChaincodeServer" in code for code in own_code.values()
+    ):
+        raise ValueError("shim.Start cannot run as a server; use the contract API, or shim.ChaincodeServer")
+    main_folders = {
+        path.parent for path, code in own_code.items() if re.search(rb"^package main\b", code, re.MULTILINE)
+    }
+    for folder in (".", main_directory):
+        if PurePosixPath(folder) in main_folders:
+            return folder
+    raise ValueError(f"package main is neither at its top nor in {main_directory}; set main_directory")
+
+
+def _build_go(compiler: str, main_package: str, architecture: str) -> list[str]:
+    settings = f"CGO_ENABLED=0 GOOS=linux GOARCH={architecture} GOTOOLCHAIN=auto"
+    return [
+        f"{compiler} {_GO} AS build",
+        "WORKDIR /source",
+        "COPY . .",
+        f"RUN {settings} go build -trimpath -o /chaincode ./{main_package}",
+        "FROM scratch",
+        "COPY --from=build /chaincode /chaincode",
+        _USER,
+        'ENTRYPOINT ["/chaincode"]',
+    ]
+
+
+def _build_node(files: Mapping[str, bytes]) -> list[str]:
+    if b"fabric-shim" not in files["package.json"]:
+        raise ValueError("package.json does not depend on fabric-shim")
+    is_locked = "package-lock.json" in files or "npm-shrinkwrap.json" in files
+    server = 'exec node_modules/.bin/fabric-chaincode-node server --chaincode-address="$CHAINCODE_SERVER_ADDRESS" --chaincode-id="$CHAINCODE_ID"'
+    return [
+        f"FROM {_NODE}",
+        "WORKDIR /chaincode",
+        "COPY . .",
+        f"RUN npm {'ci' if is_locked else 'install'} && npm run build --if-present && npm prune --omit=dev && npm cache clean --force",
+        _USER,
+        f"ENTRYPOINT {json.dumps(['/bin/sh', '-c', server])}",
+    ]
+
+
+def _build_java(compiler: str, command: str, output: str) -> list[str]:
+    return [
+        f"{compiler} AS build",
+        "WORKDIR /source",
+        "COPY . .",
+        # the archive with the dependencies is the largest one
+        f'RUN {command} && cp "$(ls -S {output}/*.jar | head -n 1)" /chaincode.jar',
+        f"FROM {_JAVA}",
+        "COPY --from=build /chaincode.jar /chaincode.jar",
+        _USER,
+        'ENTRYPOINT ["java", "-jar", "/chaincode.jar"]',
+    ]

@@ -1,0 +1,151 @@
+"""Chaincodes in folders on this machine: their versions, and the files from which their images are built.
+
+The version is a hash of the files and of the definition. Operators with equal files therefore approve the same version without
+asking each other, and no counter can get lost. The builder gets a copy of exactly the hashed files.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import platform
+from collections.abc import Iterator, Mapping
+from functools import partial
+from pathlib import Path
+
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.fabric.definitions.collections import format_collections
+from bevel_tui.platforms.fabric.definitions.dockerfiles import make_dockerfile
+from bevel_tui.platforms.fabric.names import chaincodes
+from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
+from bevel_tui.records import chart_files
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.image_build import ImageBuild
+from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ObjectRef
+
+#: hidden files can hold passwords, and differ between machines. A build needs only these
+_NEEDED_HIDDEN = frozenset({".dockerignore", ".mvn"})
+#: the results of a local build, by the file that marks such a project
+_BUILD_RESULTS = {"pom.xml": "target", "build.gradle": "build", "build.gradle.kts": "build", "tsconfig.json": "dist"}
+_MAX_BYTES = 256 << 20
+
+
+def read_versions(network: Network) -> Network:
+    """The network in which each chaincode with `source` has the version of its folder. Raises BevelError."""
+    if not isinstance(network.platform, Fabric) or not any(map(_has_folder, network.platform.chaincodes)):
+        return network
+    versioned = tuple(
+        chaincode.model_copy(update={"version": _compute_version(chaincode, read_source(chaincode))})
+        if _has_folder(chaincode)
+        else chaincode
+        for chaincode in network.platform.chaincodes
+    )
+    return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": versioned})})
+
+
+def list_builds(network: Network) -> list[ImageBuild]:
+    """The image of each chaincode with a folder that an organization of this operator runs."""
+    builds = []
+    for chaincode in filter(_has_folder, chaincodes(network)):
+        deployments = tuple(
+            (
+                organization.cluster,
+                ObjectRef("apps/v1", "Deployment", f"cc-{chaincode.name}", namespace_of(network, organization)),
+            )
+            for organization in network.organizations
+            if organization.managed and organization.name in chaincode.organizations
+        )
+        if deployments and chaincode.external and chaincode.external.image:
+            builds.append(
+                ImageBuild(
+                    subject=f"chaincode {chaincode.name}",
+                    image=chaincode.external.image,
+                    deployments=deployments,
+                    write_context=partial(_write_context, chaincode),
+                )
+            )
+    return builds
+
+
+def _has_folder(chaincode: Chaincode) -> bool:
+    """A record names the folder of another machine or another day, so its version stays."""
+    return chaincode.source is not None and (chaincode.preset_folder is not None or not chaincode.has_source_version)
+
+
+def locate_source(chaincode: Chaincode) -> Path:
+    """The absolute path of a chaincode's folder."""
+    return Path(os.path.abspath((chaincode.preset_folder or Path()) / os.path.expanduser(chaincode.source or "")))  # noqa: PTH100, PTH111 - they never raise
+
+
+def read_source(chaincode: Chaincode) -> dict[str, bytes]:
+    """The files of a chaincode's folder, by their paths. Raises BevelError(USAGE) if no image can be built from them."""
+    folder = locate_source(chaincode)
+    files: dict[str, bytes] = {}
+    size = 0
+    try:
+        if not folder.is_dir():
+            raise ValueError("there is no such folder")
+        build_results = {folder / name for mark, name in _BUILD_RESULTS.items() if (folder / mark).exists()}
+        for path in _list_files(folder, folder, build_results):
+            size += path.stat().st_size
+            if size > _MAX_BYTES:
+                raise ValueError(f"it contains more than {_MAX_BYTES >> 20} MiB")
+            files[path.relative_to(folder).as_posix()] = path.read_bytes()
+        make_dockerfile(files, chaincode.main_directory, "amd64", "amd64")
+    except (OSError, ValueError) as error:
+        raise BevelError(
+            Code.USAGE,
+            f"Chaincode {chaincode.name} cannot be built from {folder}: {error}.",
+            remedy="Specify the folder of a Go, Node.js or Java chaincode. In a preset, `source` is relative to the preset's file.",
+        ) from None
+    return files
+
+
+def _list_files(top: Path, folder: Path, build_results: set[Path]) -> Iterator[Path]:
+    for path in sorted(folder.iterdir()):
+        if (
+            path in build_results
+            or path.name == "node_modules"
+            or (path.name[0] == "." and path.name not in _NEEDED_HIDDEN)
+        ):
+            continue
+        if path.is_symlink() and not (path.is_file() and path.resolve().is_relative_to(top.resolve())):
+            raise ValueError(f"{path.relative_to(top)} is a link, but not to a file in that folder")
+        if path.is_dir():
+            yield from _list_files(top, path, build_results)
+        elif path.is_file():
+            yield path
+
+
+def _compute_version(chaincode: Chaincode, files: Mapping[str, bytes]) -> str:
+    """The hash omits the generated Dockerfile, so that a new version of bevel-tui restarts no chaincode."""
+    definition = [
+        chaincode.endorsement,
+        format_collections(chaincode.collections),
+        bool(chaincode.init),
+        chaincode.main_directory,
+    ]
+    digest = chart_files.digest({**files, "": json.dumps(definition).encode()})
+    return f"h{digest.removeprefix('sha256:')[:9]}"
+
+
+def _write_context(chaincode: Chaincode, target: Path, architecture: str) -> None:
+    files, folder = read_source(chaincode), locate_source(chaincode)
+    if _compute_version(chaincode, files) != chaincode.version:
+        raise BevelError(
+            Code.BUILD_FAILED, f"{folder} has changed since this run began.", remedy="Run the same command again."
+        )
+    for name, content in files.items():
+        path = target / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content)
+        path.chmod(0o755 if os.access(folder / name, os.X_OK) else 0o644)
+    # the image keeps these modes, and its user does not own the files
+    for path in target.rglob("*"):
+        if path.is_dir():
+            path.chmod(0o755)
+    own_architecture = "arm64" if platform.machine().lower() in ("arm64", "aarch64") else "amd64"
+    (target / "Dockerfile").write_bytes(
+        make_dockerfile(files, chaincode.main_directory, architecture, own_architecture)
+    )

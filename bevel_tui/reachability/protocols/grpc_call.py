@@ -1,0 +1,144 @@
+"""gRPC calls with one request and one response, over a connection that the Dialer has opened and that is verified.
+
+Messages are bytes: the caller encodes them. `grpc` has the health check, which explains servers that speak no gRPC.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import contextlib
+import ssl
+from collections.abc import AsyncIterator
+from dataclasses import dataclass, field
+from enum import IntEnum
+from typing import TYPE_CHECKING
+from urllib.parse import unquote
+
+from bevel_tui.reachability.protocols import tls
+from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target, secured
+
+if TYPE_CHECKING:
+    from h2.connection import H2Connection
+
+
+class Status(IntEnum):
+    """The status codes of gRPC that callers tell apart."""
+
+    UNKNOWN = 2
+    INVALID_ARGUMENT = 3
+    DEADLINE_EXCEEDED = 4
+    PERMISSION_DENIED = 7
+    FAILED_PRECONDITION = 9
+    ABORTED = 10
+    UNIMPLEMENTED = 12
+    UNAVAILABLE = 14
+
+
+class GrpcError(Exception):
+    """A server's refusal of a call. `details` is a message google.rpc.Status, or empty."""
+
+    def __init__(self, status: int, message: str, details: bytes = b"") -> None:
+        super().__init__(message)
+        self.status = status
+        self.message = message
+        self.details = details
+
+
+def frame_message(message: bytes) -> bytes:
+    """A message with gRPC's five bytes: not compressed, and its length."""
+    return b"\0" + len(message).to_bytes(4, "big") + message
+
+
+def send_within_window(connection: H2Connection, stream: int, data: bytes) -> bytes:
+    """Send as much of `data` as the other side's flow control allows, and return the rest."""
+    while size := min(len(data), connection.local_flow_control_window(stream), connection.max_outbound_frame_size):
+        connection.send_data(stream, data[:size])
+        data = data[size:]
+    return data
+
+
+@dataclass(slots=True)
+class _Response:
+    headers: dict[str, str] = field(default_factory=dict)
+    body: bytearray = field(default_factory=bytearray)
+    has_ended: bool = False
+
+
+class GrpcConnection:
+    """An open connection, for one call at a time."""
+
+    def __init__(self, streams: Streams, authority: str) -> None:
+        from h2.config import H2Configuration
+        from h2.connection import H2Connection
+
+        self._reader, self._writer = streams
+        self._authority = authority
+        self._connection = H2Connection(H2Configuration(client_side=True, header_encoding="utf-8"))
+        self._connection.initiate_connection()
+
+    async def call(self, path: str, request: bytes, seconds: float) -> bytes:
+        """The response to a request. Raises GrpcError, also if the time passes or the connection is lost."""
+        from h2.exceptions import H2Error
+
+        try:
+            async with asyncio.timeout(seconds):
+                response = await self._exchange(path, request)
+        except TimeoutError:
+            raise GrpcError(Status.DEADLINE_EXCEEDED, f"no response within {seconds:g} s") from None
+        except (H2Error, OSError):
+            response = _Response()
+        status = response.headers.get("grpc-status", "")
+        if status == "0":
+            return bytes(response.body[5:])
+        if not status.isdecimal():
+            raise GrpcError(Status.UNAVAILABLE, "the connection was lost")
+        details = base64.b64decode(response.headers.get("grpc-status-details-bin", "") + "==")  # sent without padding
+        raise GrpcError(int(status), unquote(response.headers.get("grpc-message", "")), details)
+
+    async def _exchange(self, path: str, request: bytes) -> _Response:
+        stream = self._connection.get_next_available_stream_id()
+        headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": self._authority}
+        headers |= {"te": "trailers", "content-type": "application/grpc", "user-agent": "bevel-tui"}
+        self._connection.send_headers(stream, list(headers.items()))
+        response, unsent = _Response(), frame_message(request)
+        while not response.has_ended:
+            if unsent:
+                unsent = send_within_window(self._connection, stream, unsent)
+                if not unsent:
+                    self._connection.end_stream(stream)
+            self._writer.write(self._connection.data_to_send())
+            data = await self._reader.read(65536)
+            if not data:
+                break
+            self._receive(data, stream, response)
+        return response
+
+    def _receive(self, data: bytes, stream: int, response: _Response) -> None:
+        from h2 import events
+
+        for event in self._connection.receive_data(data):
+            if getattr(event, "stream_id", stream) != stream:
+                continue
+            match event:
+                case events.ResponseReceived() | events.TrailersReceived():
+                    response.headers |= {str(name): str(value) for name, value in event.headers or ()}
+                case events.DataReceived():
+                    response.body += event.data or b""
+                    self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
+                case events.StreamEnded() | events.StreamReset() | events.ConnectionTerminated():
+                    response.has_ended = True
+
+
+@contextlib.asynccontextmanager
+async def connect_grpc(target: Target, pem: str) -> AsyncIterator[GrpcConnection]:
+    """Connect to a server whose certificate the CA in `pem` has issued for `target.host`. Raises ProbeError."""
+    phases: dict[str, float] = {}
+    async with contextlib.AsyncExitStack() as stack:
+        try:
+            streams = await stack.enter_async_context(
+                secured(target, tls.context(tls.Trust(pem), ("h2",)), phases, sni=target.host)
+            )
+        except ssl.SSLCertVerificationError as error:
+            raise ProbeError("other-ca", f"the certificate was refused: {error.verify_message}") from None
+        yield GrpcConnection(streams, f"{target.host}:{target.port}")
