@@ -21,6 +21,7 @@ from bevel_tui.clusters.state import interrupted_checks, inventory
 from bevel_tui.clusters.state.lease import delete_dead_lease
 from bevel_tui.clusters.state.removal_order import cluster_of
 from bevel_tui.deploy import gateways_first
+from bevel_tui.deploy.build_images import build_images
 from bevel_tui.deploy.compare.step_actions import decide_steps
 from bevel_tui.deploy.decide.decision import may_change
 from bevel_tui.deploy.dns.decide_auto_domains import find_undecided
@@ -53,6 +54,9 @@ async def deploy_body(run: Run) -> bool:
     """Run a deployment. Return False if it was stopped before any change. Raises BevelError."""
     async with _prepare(run) as ctx:
         if ctx is None:
+            return False
+        await run.cancel.unless_stopped(build_images(run))
+        if run.cancel.stopping.is_set():
             return False
         if not find_undecided(run.plan):
             await _deploy(run, ctx)

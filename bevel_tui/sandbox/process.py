@@ -107,6 +107,7 @@ async def serve(
             await conductor.start(clients, domains=tuple(domains))
             for name, server in servers.items():
                 server.commands = partial(conductor.command, name)
+                server.connect_pod = partial(conductor.gateways.connect_pod, name)
             from bevel_tui.sandbox.faults.inject import activate_fault
 
             for fault in faults:

@@ -69,6 +69,7 @@ PLATFORM = Platform(
         "simulation": "bevel_tui.platforms.fabric.simulated.programs",
         "chart_patches": "bevel_tui.platforms.fabric.chart_patches",
         "connection": "bevel_tui.platforms.fabric.connection",
+        "sources": "bevel_tui.platforms.fabric.definitions.sources",
         "planner": "bevel_tui.platforms.fabric.steps.planner",
         "history": "bevel_tui.platforms.fabric.history",
         "changes": "bevel_tui.platforms.fabric.steps.network_changes",

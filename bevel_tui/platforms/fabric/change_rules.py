@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.fabric.chaincode_change_rules import check_chaincodes
 from bevel_tui.platforms.fabric.channel_members import (
     consenters_of_channel,
     list_orderers,
@@ -207,4 +208,5 @@ RULES = (
     check_member_signatures,
     check_member_keys,
     check_consortium,
+    check_chaincodes,
 )

@@ -6,6 +6,7 @@ import re
 
 from bevel_tui.platforms.fabric import patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE, PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.definitions import patches
 from bevel_tui.platforms.fabric.exposure import closing_patches
 from bevel_tui.platforms.fabric.patch_names import (
     CCAAS_BUILDER,
@@ -483,4 +484,5 @@ PATCHES = {
     NO_GRPC_WEB: remove_grpc_web_port,
     SOURCE_PACKAGE: package_source_only,
     **closing_patches.PATCHES,
+    **patches.PATCHES,
 }

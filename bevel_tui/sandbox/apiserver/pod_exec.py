@@ -1,4 +1,4 @@
-"""The exec subresource: pods of bevel-tui read and write volumes as archives, others run simulated commands.
+"""The subresources exec and portforward: pods of bevel-tui read and write volumes as archives, others run simulated commands.
 
 [kubernetes: apimachinery/pkg/util/remotecommand/constants.go; client-go/tools/remotecommand/websocket.go]
 
@@ -8,12 +8,15 @@ whether a volume was restored.
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import json
 import re
 from typing import TYPE_CHECKING, Any
 
 from aiohttp import web
 
+from bevel_tui.kube import port_forward
 from bevel_tui.records.objects import get_spec, get_status
 from bevel_tui.sandbox.apiserver.errors import Refusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
@@ -89,6 +92,27 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
         return socket
     await _send(socket, _ERROR, _build_exit_status(exit_code))
     await socket.close()
+    return socket
+
+
+async def forward_pod_port(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
+    """Answer pods/portforward for one port, in the WebSocket protocol of the kubelet. Raises Refusal: 501 for kubectl's protocol."""
+    port = request.query.get("ports", "")
+    if cluster.connect_pod is None or not re.fullmatch(r"[0-9]{1,4}", port):
+        message = "portforward is not possible: this cluster is simulated and runs no containers"
+        raise Refusal(501, message, reason="NotImplemented")
+    socket = web.WebSocketResponse(protocols=port_forward.PROTOCOLS)
+    await socket.prepare(request)
+    for channel in (port_forward.DATA, port_forward.ERROR):
+        await socket.send_bytes(channel + int(port).to_bytes(2, "little"))
+    connection = cluster.connect_pod(pod["metadata"]["namespace"], pod["metadata"]["name"], int(port))
+    if connection is None:
+        await socket.send_bytes(port_forward.ERROR + f"error forwarding port {port}: connection refused".encode())
+        await socket.close()
+        return socket
+    reader, writer = await asyncio.open_connection(sock=connection)
+    with contextlib.closing(writer):
+        await port_forward.relay(socket, reader, writer)
     return socket
 
 

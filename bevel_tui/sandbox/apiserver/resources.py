@@ -22,7 +22,7 @@ from bevel_tui.sandbox.apiserver.errors import (
     unsupported_media_type,
 )
 from bevel_tui.sandbox.apiserver.kinds import Kind
-from bevel_tui.sandbox.apiserver.pod_exec import pod_exec
+from bevel_tui.sandbox.apiserver.pod_exec import forward_pod_port, pod_exec
 from bevel_tui.sandbox.apiserver.pod_logs import pod_log
 from bevel_tui.sandbox.apiserver.store import dumps
 from bevel_tui.sandbox.apiserver.targets import Target
@@ -302,10 +302,7 @@ class Resources:
         if kind.resource == "pods" and sub == "exec":
             return await pod_exec(self._cluster, request, self._api.get(kind, namespace, name))
         if kind.resource == "pods" and sub == "portforward":
-            self._api.get(kind, namespace, name)
-            raise Refusal(
-                501, f"{sub} is not possible: this cluster is simulated and runs no containers", reason="NotImplemented"
-            )
+            return await forward_pod_port(self._cluster, request, self._api.get(kind, namespace, name))
         if kind.resource == "pods" and sub == "eviction" and verb == "create":
             body = await Body.read(request)
             dry = _is_dry_run(request.query)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import socket
 import tarfile
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
@@ -50,6 +51,8 @@ class ClusterState:
         self.faults: list[Fault] = []
         #: runs a command in a container (namespace, pod, container, command); None if no simulator runs containers
         self.commands: Callable[[str, str, str, Sequence[str]], Awaitable[Ended]] | None = None
+        #: connects to a pod's port (namespace, pod, port); None if no simulator runs containers
+        self.connect_pod: Callable[[str, str, int], socket.socket | None] | None = None
         self.authority = Authority(f"bevel-tui simulated cluster {name}")
         self.admin = self.access.add(User("kubernetes-admin", (MASTERS, AUTHENTICATED)))
         self.simulator = self.access.add(User("bevel-tui-simulator", (MASTERS, AUTHENTICATED)))
