@@ -22,6 +22,7 @@ from bevel_tui.records.network import Network, Placement
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pods import (
     PUBLIC_REGISTRIES,
+    RESOURCE_FIELDS,
     Pods,
     Resources,
     Role,
@@ -92,13 +93,18 @@ def apply_to_job(network: Network, cluster: str, job: Object, *, as_node: bool =
 
     It keeps its user, unless it must run `as_node`, like a restricted node. OpenShift chooses all users except root.
     """
-    rule = _build_rule(network, cluster, "job", is_restricted=as_node)
-    changed_job = dict(pod_policy.change_manifest(job, pod_policy.extend_policy({}, rules=[{"job": True, **rule}])))
+    values = pod_policy.extend_policy({}, rules=list_job_rules(network, cluster, as_node=as_node))
+    changed_job = dict(pod_policy.change_manifest(job, values))
     context = changed_job["spec"]["template"]["spec"].get("securityContext", {})
     if network.cluster(cluster).provider == "openshift" and context.get("runAsNonRoot"):
         for key in ("runAsUser", "runAsGroup", "fsGroup"):
             context.pop(key, None)
     return changed_job
+
+
+def list_job_rules(network: Network, cluster: str, *, as_node: bool = False) -> list[Rule]:
+    """Return the rules of `apply_to_job`."""
+    return [{"job": True, **_build_rule(network, cluster, "job", is_restricted=as_node)}]
 
 
 def has_restricted_pods(network: Network) -> bool:
@@ -220,16 +226,22 @@ def _describe_images(network: Network, settings: RoleSettings) -> dict[str, Any]
 def _choose_resources(network: Network, role: Role, settings: RoleSettings) -> dict[str, Any]:
     defaults = platform(network.platform.type).pod_defaults
     size = settings.size or ("production" if network.has_current_defaults else None)
-    resources = {"main": settings.resources, "database": settings.database_resources}
+    resources: dict[str, Resources] = {purpose: getattr(settings, field) for purpose, field in RESOURCE_FIELDS.items()}
     if defaults is not None and size is not None:
-        resources["default"] = _DEFAULT_RESOURCES.get(role, _SIDECAR)
-        if role in defaults.resources:
-            resources["main"] = merge_resources(defaults.resources[role][size], settings.resources)
-            resources["database"] = merge_resources(defaults.database_resources[size], settings.database_resources)
-        elif settings.resources != Resources():
-            resources["main"] = merge_resources(resources["default"], settings.resources)
+        default = _DEFAULT_RESOURCES.get(role, _SIDECAR)
+        sized = (
+            {"main": defaults.resources[role][size], "database": defaults.database_resources[size]}
+            if role in defaults.resources
+            else {}
+        )
+        resources = {
+            purpose: merge_resources(sized.get(purpose, default), stated)
+            for purpose, stated in resources.items()
+            if purpose in sized or stated != Resources()
+        }
+        resources["default"] = default
     if role in (*GATEWAY_ROLES, "job"):
-        del resources["database"]
+        resources.pop("database", None)
     return _without_empty({purpose: one.model_dump(exclude_defaults=True) for purpose, one in resources.items()})
 
 

@@ -132,6 +132,9 @@ class PodSettings(Model):
     database_resources: Resources = Field(
         Resources(), description="CPU and memory of a node's database: CouchDB, Tessera's MySQL or Corda's H2."
     )
+    sidecar_resources: Resources = Field(
+        Resources(), description="CPU and memory of all other containers, including init containers."
+    )
     volume: Bytes | None = Field(
         None,
         description="Size of the volume with a node's ledger. A larger size expands the claims of a running network.",
@@ -162,6 +165,10 @@ class PodSettings(Model):
         {}, description="Affinity, as in a pod spec."
     )
     priority_class: ObjectName | None = Field(None, description="Name of an existing PriorityClass.")
+
+
+#: the field for each purpose of a container
+RESOURCE_FIELDS = {"main": "resources", "database": "database_resources", "sidecar": "sidecar_resources"}
 
 
 class RoleSettings(PodSettings):
@@ -236,11 +243,10 @@ def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
 def combine_settings(*places: PodSettings | None) -> RoleSettings:
     """Return the settings that result from several places, the weakest first."""
     tree: dict[str, Any] = {}
-    resources = database = Resources()
+    resources = dict.fromkeys(RESOURCE_FIELDS.values(), Resources())
     for place in filter(None, places):
         tree = merge_trees(
             tree, place.model_dump(mode="json", include=set(RoleSettings.model_fields), exclude_defaults=True)
         )
-        resources = merge_resources(resources, place.resources)
-        database = merge_resources(database, place.database_resources)
-    return RoleSettings.model_validate({**tree, "resources": resources, "database_resources": database})
+        resources = {field: merge_resources(weaker, getattr(place, field)) for field, weaker in resources.items()}
+    return RoleSettings.model_validate({**tree, **resources})

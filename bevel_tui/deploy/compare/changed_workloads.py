@@ -31,7 +31,8 @@ _HELM_MARK = "f:meta.helm.sh/release-name"
 _CONTROLLERS = "kube-"
 #: attempts to replace an object that others change at the same time
 _ATTEMPTS = 10
-_VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
+#: without the registry and path, which a mirror changes
+_VERSION = re.compile(r"^(?:.*/)?(?P<repository>[^/]+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
 
 
 async def changed_workload(

@@ -25,17 +25,20 @@ from bevel_tui.diagnosis.object_fields import (
 )
 from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import JUDGED
+from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.objects import (
     Object,
     find_condition,
     find_owner,
+    get_labels,
     get_metadata,
     get_name,
     get_namespace,
     get_spec,
     get_status,
 )
+from bevel_tui.records.pods import RESOURCE_FIELDS
 from bevel_tui.records.quantities import number
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -170,8 +173,9 @@ def _report_memory_kill(
     container = str(entry.get("name"))
     limits = tuple(_memory_limit(pod, container))
     reason = "it exceeded its memory limit"
-    remedy: str = compose_advice(
-        "Raise the memory limit. Do so in <<chart-values>> too, because the next deployment resets the limit to that value."
+    remedy = (
+        f"Raise the memory limit: set `{_name_memory_field(pod, container)}` in the preset, then deploy again. "
+        "A limit that you set with kubectl lasts only until the next upgrade of the release."
     )
     arguments = _more_memory(snapshot, pod, container)
     if not limits:
@@ -240,6 +244,13 @@ def _memory_limit(pod: Object, container: str) -> Iterator[str]:
         limit = ((entry.get("resources") or {}).get("limits") or {}).get("memory")
         if entry.get("name") == container and limit:
             yield f"limit {limit}"
+
+
+def _name_memory_field(pod: Object, container: str) -> str:
+    """The preset's field for a container's memory limit. Pods with the old defaults have no label for their role."""
+    labels = get_labels(pod)
+    role = labels.get(NODE_ROLE) or ("job" if "job-name" in labels else "ROLE")
+    return f"pods.roles.{role}.{RESOURCE_FIELDS[find_purpose(get_spec(pod), container)]}.limits.memory"
 
 
 def _more_memory(snapshot: ClusterSnapshot, pod: Object, container: str) -> str:

@@ -16,7 +16,7 @@ from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
 _REFUSED_VALUES = {
     r"global|(full)?nameOverride|namespace(Override)?|serviceAccount(Name)?": "bevel-tui finds the objects by their names",
     r"images?|imagePullSecrets": "use `images`, `mirror` or `pull_secret`",
-    r"resources": "use `resources` or `database_resources`",
+    r"resources": "use `resources`, `database_resources` or `sidecar_resources`",
     r"storage(Size|Class)?|persistence": "use `volume`, `database_volume` or clusters[].storage.class",
     r"nodeSelector|tolerations|affinity|priorityClassName": "use the field of `pods` for it",
     r"(pod)?securityContext": "the pod policy sets the security context",

@@ -145,7 +145,7 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
     policy, is_job = read_policy(values), manifest["kind"] == "Job"
     changed: MutableObject = copy.deepcopy(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
-    for container in _list_containers(pod):
+    for container in list_containers(pod):
         variables = policy.get("variables", {}).get(container["name"])
         if variables:
             names = {variable["name"] for variable in variables}
@@ -155,14 +155,22 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
             ]
     if not is_job and not policy.get("keepsToken"):
         _remove_token(pod, policy.get("token", {}))
-    for rule in policy.get("rules", ()):
-        if rule["job"] == is_job and changed["metadata"]["name"].startswith(rule.get("prefix", "")):
-            _apply_rule(changed, copy.deepcopy(rule), policy.get("keptImage", ""))
-            break
+    if rule := find_rule(manifest, policy):
+        _apply_rule(changed, copy.deepcopy(rule), policy.get("keptImage", ""))
     return changed
 
 
-def _list_containers(pod: MutableObject) -> list[MutableObject]:
+def find_rule(workload: Object, policy: Mapping[str, Any]) -> Object | None:
+    """Return the rule of a pod policy that applies to a workload."""
+    is_job, name = workload["kind"] == "Job", workload["metadata"]["name"]
+    return next(
+        (rule for rule in policy.get("rules", ()) if rule["job"] == is_job and name.startswith(rule.get("prefix", ""))),
+        None,
+    )
+
+
+def list_containers(pod: Object) -> list[MutableObject]:
+    """Return the init containers and containers in a pod's spec."""
     return [*(pod.get("initContainers") or ()), *pod["containers"]]
 
 
@@ -178,13 +186,12 @@ def _remove_token(pod: MutableObject, token: Object) -> None:
 def _apply_rule(workload: MutableObject, rule: Object, kept_image: str) -> None:
     template = workload["spec"]["template"]
     pod, metadata = template["spec"], template.get("metadata") or {}
-    main = next((one["name"] for one in pod["containers"] if one["name"] not in (*_DATABASES, *_HELPERS)), None)
     if "labels" in rule:  # the chart's own labels win, because its selectors use them
         for owner in (workload["metadata"], metadata):
             owner["labels"] = {**rule["labels"], **(owner.get("labels") or {})}
     if "annotations" in rule:
         metadata["annotations"] = {**(metadata.get("annotations") or {}), **rule["annotations"]}
-    if "node" in rule and main is not None:
+    if "node" in rule and any(find_purpose(pod, one["name"]) == "main" for one in pod["containers"]):
         metadata["labels"] = {**(metadata.get("labels") or {}), **rule["node"]["labels"]}
         pod.update(rule["node"].get("spec", {}))
     if metadata:
@@ -200,16 +207,24 @@ def _apply_rule(workload: MutableObject, rule: Object, kept_image: str) -> None:
     if is_restricted:
         pod["securityContext"] = _merge_security(pod, rule["security"]["pod"])
     sizes = rule.get("resources", {})
-    for container in _list_containers(pod):
+    for container in list_containers(pod):
         if "images" in rule:
             container["image"] = choose_image(container["image"], rule["images"], kept_image)
         if is_restricted:
             container["securityContext"] = _merge_security(container, rule["security"]["container"])
         if "default" in sizes and not _has_all_resources(container):
             container["resources"] = copy.deepcopy(sizes["default"])
-        purpose = "main" if container["name"] == main else "database" if container["name"] in _DATABASES else ""
+        purpose = find_purpose(pod, container["name"])
         if purpose in sizes:
             container["resources"] = _replace_amounts(container.get("resources") or {}, sizes[purpose])
+
+
+def find_purpose(pod: Object, container: str) -> str:
+    """Return ``main``, ``database`` or ``sidecar`` for the name of a container in a pod's spec."""
+    names = (one.get("name") for one in pod.get("containers") or ())
+    if container == next((name for name in names if name not in (*_DATABASES, *_HELPERS)), None):
+        return "main"
+    return "database" if container in _DATABASES else "sidecar"
 
 
 def has_host_path(pod: Object) -> bool:

@@ -98,7 +98,7 @@ Objects that the policy does not change keep their text. change_manifest in pod_
   {{- if and $sizes.default (not (and $requests.cpu $requests.memory $limits.cpu $limits.memory)) }}
     {{- $_ := set $container "resources" (deepCopy $sizes.default) }}
   {{- end }}
-  {{- $purpose := ternary "main" (ternary "database" "" (has $container.name $databases)) (eq $container.name $main) }}
+  {{- $purpose := ternary "main" (ternary "database" "sidecar" (has $container.name $databases)) (eq $container.name $main) }}
   {{- with $stated := get $sizes $purpose }}
     {{- $resources := dict }}
     {{- range $bound := list "requests" "limits" }}

@@ -1,0 +1,102 @@
+"""`bevel-tui images`: lists the images and charts that a preset needs."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict
+from typing import TYPE_CHECKING
+
+import click
+
+from bevel_tui import api
+from bevel_tui.cli.common import help_format, options
+from bevel_tui.records.errors import BevelError, Code
+
+if TYPE_CHECKING:
+    from bevel_tui.deploy.needed_images import NeededChart, NeededImage
+
+_COPY = {"skopeo": "skopeo copy --all docker://{source} docker://{target}", "crane": "crane copy {source} {target}"}
+
+
+@click.command(cls=help_format.Command)
+@options.preset
+@click.option(
+    "-o",
+    "--output",
+    type=click.Choice(["text", "json", *_COPY]),
+    default="text",
+    show_default=True,
+    help="skopeo, crane: a shell script that copies the images to `pods.mirror` and downloads the charts.",
+)
+@options.charts
+def command(
+    preset: str | None, own: tuple[str, ...], output: str, charts: str | None, gateway_charts: str | None
+) -> None:
+    """List every image and chart that a preset needs, including those of hooks, gateways, checks and backups.
+
+    Each line has an image, followed by its name in the mirror if the preset has `pods.mirror`. Lines that begin with #
+    name the charts. The command renders the charts and uses no cluster.
+
+    \b
+    Examples:
+      bevel-tui images --preset my-network.yaml
+      bevel-tui images --preset my-network.yaml -o crane > copy.sh
+    """
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.records.network import BEVEL_DEFAULTS
+
+    network = options.load_network(options.require_preset(preset), own, decide=False)
+    sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
+    images = asyncio.run(api.list_images(network, sources, progress=lambda text: click.echo(text, err=True)))
+    needed_charts = api.list_charts(network)
+    if output == "json":
+        click.echo(
+            json.dumps({"images": list(map(asdict, images)), "charts": list(map(asdict, needed_charts))}, indent=2)
+        )
+    elif output == "text":
+        click.echo("\n".join(_list_lines(images, needed_charts)))
+    else:
+        click.echo("\n".join(_write_script(_COPY[output], images, needed_charts)))
+    if network.defaults is None:
+        click.echo(
+            f"note: this list is for a new network. For a running one, state its `platform.version` and `defaults` "
+            f"({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it).",
+            err=True,
+        )
+
+
+def _list_lines(images: Sequence[NeededImage], charts: Sequence[NeededChart]) -> Iterator[str]:
+    for image in images:
+        yield image.source if image.source == image.target else f"{image.source} {image.target}"
+    for chart in charts:
+        yield f"# chart {chart.name} {chart.version} from {chart.source}"
+
+
+def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[NeededChart]) -> list[str]:
+    """Raises BevelError(USAGE) if no image has a mirror."""
+    from bevel_tui.helm.chart_archive import is_archive_url
+
+    lines = [
+        copy.format(source=shlex.quote(image.source), target=shlex.quote(image.target))
+        for image in images
+        if image.source != image.target
+    ]
+    if not lines:
+        raise BevelError(
+            Code.USAGE,
+            "The preset has no mirror to copy the images to.",
+            remedy="Add `pods: {mirror: registry.example.com/ledger}` to the preset.",
+        )
+    for chart in charts:
+        source, version = shlex.quote(chart.source), f"--version {chart.version} --destination charts"
+        if chart.source.startswith("oci://"):
+            lines.append(f"helm pull {source}/{chart.name} {version}")
+        elif "://" in chart.source and is_archive_url(chart.source):
+            lines.append(f"curl -fLo {chart.field.removeprefix('charts.')}-charts.tar.gz {source}")
+        elif "://" in chart.source:
+            lines.append(f"helm pull {chart.name} --repo {source} {version}")
+    folders = ["mkdir -p charts"] if any(line.startswith("helm") for line in lines) else []
+    return ["#!/bin/sh", "set -e", *folders, *dict.fromkeys(lines)]
