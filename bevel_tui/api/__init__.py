@@ -52,6 +52,7 @@ from bevel_tui.api.documents import (
     secret_problem,
 )
 from bevel_tui.api.handoff import hand_over, open_bundle, take_over
+from bevel_tui.api.images import list_charts, list_images
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.api.renewal import due_renewals, renew
 from bevel_tui.api.runs import (
@@ -122,7 +123,9 @@ __all__ = [
     "hand_over",
     "import_network_yaml",
     "invoke_contract",
+    "list_charts",
     "list_contracts",
+    "list_images",
     "load",
     "load_snapshot",
     "log_in",

@@ -10,6 +10,7 @@ SECTIONS = {
         "presets": "List the shipped presets, or print one.",
         "schema": "Print the JSON Schema for presets.",
         "sandbox": "Run simulated clusters on this machine.",
+        "images": "List the images and charts to copy into your own registry.",
         "doctor": "Check whether this machine is ready to deploy.",
     },
     "Change": {

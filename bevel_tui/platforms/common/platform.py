@@ -119,6 +119,8 @@ class Platform(PlatformNaming):
     charts' values.yaml. Other charts request nothing."""
     pod_defaults: PodDefaults | None = None
     """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
+    job_images: Callable[[Network], Sequence[str]] = lambda network: ()
+    """Images of the Jobs that bevel-tui starts for checks, renewals and changes, besides the probe's."""
     fixed_size_charts: tuple[str, ...] = ()
     """Charts whose pods and volumes do not depend on their values. A plan's footprint renders each of them once."""
     profiles_as_yaml: bool = False

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.volumes import Volume
-from bevel_tui.platforms.fabric.images import CURRENT_VERSION
+from bevel_tui.platforms.fabric.images import CURRENT_VERSION, choose_ca_image, choose_tools_image
 from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
@@ -34,6 +34,7 @@ PLATFORM = Platform(
     roles_description="The organization's nodes in a Fabric network.",
     namespace_suffix="net",
     pod_defaults=POD_DEFAULTS,
+    job_images=lambda network: (choose_tools_image(network), choose_ca_image(network)),
     gateway="haproxy",
     gateway_reason="Bevel's charts for Hyperledger Fabric support only HAProxy, which passes TLS through to the nodes; "
     "use haproxy, or use none for a single cluster",

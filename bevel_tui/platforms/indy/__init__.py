@@ -15,6 +15,12 @@ def _derive_secret(name: str, secrets: Mapping[str, Mapping[str, bytes]]) -> Map
     return derive_secret(name, secrets)
 
 
+def _list_job_images(network: object) -> tuple[str]:
+    from bevel_tui.platforms.indy.placeholder_charts import LEDGER_TXN
+
+    return (LEDGER_TXN,)
+
+
 PLATFORM = Platform(
     name="indy",
     title="Hyperledger Indy",
@@ -27,6 +33,7 @@ PLATFORM = Platform(
     roles_field="indy",
     roles_description="The organization's identities and nodes in an Indy network.",
     namespace_suffix="ns",
+    job_images=_list_job_images,
     nodes_by_address=True,
     genesis_objects=lambda network: ("ptg",),
     derived_secrets=_derive_secret,
