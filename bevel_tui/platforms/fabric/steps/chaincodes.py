@@ -24,6 +24,7 @@ from typing import Any
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
@@ -348,7 +349,8 @@ class Chaincodes(View):
         }
         needs = (self.step_id(organization, self.of_role(organization, "ca")[0].name),)
         patches = () if chaincode.source is None else (SERVER_ID,)
-        return restrict_pods(self.plan_release(organization, release, values, needs, patches), organization)
+        step = restrict_pods(self.plan_release(organization, release, values, needs, patches), organization)
+        return exempt_from_mirror(step, image) if image and chaincode.source else step
 
     def definition(self, chaincode: Chaincode) -> dict[str, Any]:
         """The definition that all organizations must approve."""
