@@ -10,7 +10,6 @@ name: fabric-chaincode
 
 platform:
   type: fabric
-  version: 2.5.4
   channels:
     - name: allchannel
   chaincodes:

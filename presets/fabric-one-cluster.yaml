@@ -10,7 +10,6 @@ name: fabric-one-cluster
 
 platform:
   type: fabric
-  version: 2.5.4
   channels:
     - name: allchannel   # without `participants`, every organization that has peers joins
 

@@ -11,7 +11,6 @@ name: fabric-two-clusters
 
 platform:
   type: fabric
-  version: 2.5.4
   channels:
     - name: allchannel
       participants: [supplychain, carrier]
