@@ -23,7 +23,7 @@ from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import ChartOrigin, ReleaseStep
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
 
     from bevel_tui.gateways.registry import GatewayModule
     from bevel_tui.platforms.common.module_protocols import Charts
@@ -51,26 +51,26 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return rendered
 
 
-def _ledger_charts() -> list[Charts]:
-    """Return the platforms' charts, those of new networks first. A chart that extends a network may have the same name."""
-    modules = [record.charts() for record in PLATFORMS.values()]
-    return [
-        *(platform_modules[0] for platform_modules in modules),
-        *dict.fromkeys(extra_module for platform_modules in modules for extra_module in platform_modules[1:]),
-    ]
+def _ledger_charts() -> Iterator[Charts]:
+    """Yield the platforms' charts, those of new networks first. A chart that extends a network may have the same name.
+
+    Each platform is imported only when its turn comes.
+    """
+    yield from (record.planner() for record in PLATFORMS.values())
+    yield from dict.fromkeys(module for record in PLATFORMS.values() for module in record.charts()[1:])
 
 
 @cache
 def _find_module(chart: str, origin: ChartOrigin) -> Charts | GatewayModule:
-    candidates: list[Charts | GatewayModule] = []
     # any platform or gateway may have planned a chart of origin "own"
-    if origin != "gateways":
-        candidates += _ledger_charts()
     if origin != "ledger":
-        candidates += [*(registry.gateway(name) for name in registry.MODULES), *registry.extras()]
-    for module in candidates:
-        if chart in module.behaviours:
-            return module
+        for gateway_module in (*(registry.gateway(name) for name in registry.MODULES), *registry.extras()):
+            if chart in gateway_module.behaviours:
+                return gateway_module
+    if origin != "gateways":
+        for module in _ledger_charts():
+            if chart in module.behaviours:
+                return module
     raise KeyError(chart)
 
 

@@ -244,7 +244,9 @@ def combine_settings(*places: PodSettings | None) -> RoleSettings:
     """Return the settings that result from several places, the weakest first."""
     tree: dict[str, Any] = {}
     resources = dict.fromkeys(RESOURCE_FIELDS.values(), Resources())
-    for place in filter(None, places):
+    for place in places:
+        if place is None or not place.model_fields_set:
+            continue
         tree = merge_trees(
             tree, place.model_dump(mode="json", include=set(RoleSettings.model_fields), exclude_defaults=True)
         )

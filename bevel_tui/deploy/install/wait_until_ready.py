@@ -18,7 +18,6 @@ from bevel_tui.deploy.install.release_objects import ReleaseObjects, find_worklo
 from bevel_tui.deploy.install.rerun_jobs_without_output import JobReruns
 from bevel_tui.deploy.install.stale_findings import OldFindings
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.kube.readiness import Readiness, has_readiness_rule, is_job_finishing, judge_readiness
 from bevel_tui.records.events import FindingRaised, ResourceChanged, StepWaiting
 from bevel_tui.records.findings import Finding, insert_context
@@ -226,6 +225,8 @@ class ReleaseWait:
 
     def _diagnose(self, snapshot: ClusterSnapshot, *, hooks: bool) -> Iterable[Finding]:
         """Yield the findings about this release, and errors of the releases that it needs, because it waits for them."""
+        from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run without changes needs no rules
+
         now = asyncio.get_running_loop().time()
         own_workloads = self.objects.own_workloads(hooks=hooks)
         needed_workloads = self.objects.needed_workloads(partly=now - self._state_changed_at > _STUCK_AFTER)

@@ -10,7 +10,6 @@ import asyncio
 
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.diagnosis.object_fields import workload_of
-from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import insert_context
 from bevel_tui.records.steps import CheckStep, ReleaseStep
@@ -18,6 +17,8 @@ from bevel_tui.records.steps import CheckStep, ReleaseStep
 
 async def report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     """Emit a finding for each pod of the checked releases that ends with errors."""
+    from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run whose checks pass needs no rules
+
     needed = [ctx.progress.steps.get(name) for name in ctx.progress.needs.get(step.id, ())]
     own = {
         (item.ref.namespace, item.ref.kind, item.ref.name)
