@@ -50,17 +50,23 @@ def unseal_backup(content: bytes, identities: Sequence[bytes]) -> Backup:
 
 
 async def restore_backup(
-    backup: Backup, context: str, *, kubeconfig: str | None = None, vault: str | None = None
+    backup: Backup,
+    context: str,
+    *,
+    kubeconfig: str | None = None,
+    vault: str | None = None,
+    allow_destructive: Sequence[str] = (),
 ) -> int:
     """Create the objects of a backup that the cluster and Vault do not have. Returns their number. Deploy the network
-    afterwards. `vault` is as in `take_backup`.
+    afterwards. `vault` is as in `take_backup`. The organization's name in `allow_destructive` accepts a backup that the
+    cluster's records contradict.
 
     Raises BevelError: destructive-change if the cluster has other keys, or if the organization's nodes still run in the
     backup's cluster (nothing was changed), or an error of the cluster.
     """
     from bevel_tui.backup.restore import restore
 
-    return await restore(backup, context, kubeconfig, vault)
+    return await restore(backup, context, kubeconfig, vault, allow_destructive)
 
 
 async def save_volumes(

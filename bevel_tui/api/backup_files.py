@@ -174,6 +174,7 @@ class RestoreOptions:
     context: str
     folder: Path
     identities: Sequence[bytes]
+    allow_destructive: Sequence[str] = ()
     storage_class: str | None = None
     vault: str | None = None
     kubeconfig: str | None = None
@@ -189,7 +190,9 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
     )
     if backup.volumes:  # before the keys are created, because a deployment would start them with empty volumes
         await steps.check_volumes(backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class)
-    created = await steps.restore_backup(backup, context, kubeconfig=kubeconfig, vault=options.vault)
+    created = await steps.restore_backup(
+        backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=options.allow_destructive
+    )
     tell(f"{created} of {len(backup.objects) + len(backup.vault)} objects were created; the others already exist.")
     if backup.volumes:
         filled = await steps.restore_volumes(

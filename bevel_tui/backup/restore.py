@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Any
 
@@ -20,7 +21,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.clusters.labels import HOME, RESTORED
 from bevel_tui.clusters.state import inventory
-from bevel_tui.clusters.state.inventory import ensure_home
+from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.kube.client import ApiError, ref_of
@@ -40,10 +41,12 @@ _DELETION = 90.0
 _IDENTITY = ObjectRef("v1", "Namespace", "kube-system")
 
 
-async def restore(backup: Backup, context: str, kubeconfig: str | None = None, vault: str | None = None) -> int:
+async def restore(
+    backup: Backup, context: str, kubeconfig: str | None = None, vault: str | None = None, allowed: Collection[str] = ()
+) -> int:
     """Create the missing objects of a backup, and return their number, including secrets in Vault. Existing objects
     stay as they are: the network may have changed since the backup. `vault` is the address at which this machine
-    reaches Vault, or ``none`` to skip Vault.
+    reaches Vault, or ``none`` to skip Vault. `allowed` are the names of ``--allow-destructive``.
 
     Raises BevelError(destructive-change) if the cluster has another private key or genesis, if its records describe
     another ledger, or if the organization's nodes still run in the backup's cluster. Nothing is changed then.
@@ -53,16 +56,22 @@ async def restore(backup: Backup, context: str, kubeconfig: str | None = None, v
         await _wait_for_deletion(client, backup)
         identity = _read_identity(backup)
         missing = await _find_missing_objects(client, backup, identity)
+        if not missing and not backup.vault:
+            return 0
         changes = await compare_records(client, backup) if missing else []
         if missing and (running := await _list_running_nodes(client, backup, kubeconfig)):
             nodes = tuple(f"statefulset/{ref.name}" for ref in running)
             command = f"{kubectl(backup.context, running[0].namespace)} scale --replicas=0 {' '.join(nodes)}"
             changes.append(replace(describe_restore(backup, context, "", command), users=nodes))
-        loss_gate.enforce(loss_gate.judge(changes))
-        written = await _restore_into_vault(backup, vault)
-        await ensure_home(client)
-        created = [await create_missing(client, _mark_restored(obj, backup)) for obj in missing]
-        if not all(created):  # a controller of the cluster, or another run, has created objects meanwhile
+        loss_gate.enforce(loss_gate.judge(changes, allowed))
+        async with hold_network_leases({backup.cluster: client}, backup.network, lost=lambda why: None):
+            missing = await _find_missing_objects(client, backup, identity)
+            changes = await compare_records(client, backup) if missing else []
+            permit = loss_gate.issue_permit([describe_restore(backup, context, ""), *changes], allowed)
+            written = await _restore_into_vault(backup, vault)
+            with permit.use(backup.organization, context):
+                created = [await create_missing(client, _mark_restored(obj, backup)) for obj in missing]
+        if not all(created):  # a controller of the cluster has created objects meanwhile
             await _find_missing_objects(client, backup, identity)
         return sum(created) + written
     except ApiError as error:

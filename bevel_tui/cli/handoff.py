@@ -66,6 +66,12 @@ def handoff_export(ctx: click.Context, /, preset: str | None, **given: Any) -> N
     metavar="SHA256",
     help="Digest that you received from the sender. bevel-tui rejects bundles with a different digest.",
 )
+@click.option(
+    "--allow-destructive",
+    metavar="genesis",
+    multiple=True,
+    help="Accept a genesis that differs from the one that you imported before.",
+)
 @options.kubeconfig
 @click.pass_context
 def handoff_import(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
@@ -103,7 +109,13 @@ def export(
 
 
 def import_bundle(
-    preset: str, *, own: tuple[str, ...], bundle: Path, digest: str | None, kubeconfig: str | None
+    preset: str,
+    *,
+    own: tuple[str, ...],
+    bundle: Path,
+    digest: str | None,
+    kubeconfig: str | None,
+    allow_destructive: tuple[str, ...] = (),
 ) -> int:
     """`bevel-tui handoff import`. Raises BevelError."""
     from bevel_tui.clusters.options import RunOptions
@@ -116,7 +128,8 @@ def import_bundle(
             f"The digest of {bundle} is {opened_bundle.digest}, which differs from --digest.",
             remedy="Nothing was imported. Ask the sender for the correct digest.",
         )
-    import_result = asyncio.run(api.take_over(network, opened_bundle, RunOptions(kubeconfig=kubeconfig, journal=False)))
+    run_options = RunOptions(kubeconfig=kubeconfig, allow_destructive=allow_destructive, journal=False)
+    import_result = asyncio.run(api.take_over(network, opened_bundle, run_options))
     for note in import_result.notes:
         sys.stderr.write(f"warning: {note}\n")
     _write_lines(*_describe_bundle(opened_bundle))

@@ -106,18 +106,14 @@ def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
 def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
     """Return the exit code for printed changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
 
-    A network that needs a restore is an error only with `exit_code`. Otherwise it is a warning, because scripts rely on
-    exit code 0 for an acceptable preset, whatever the state of the network.
+    Records alone prove no loss if they do not identify these clusters, because somebody may have copied them. Without
+    `exit_code`, that is a warning.
     """
-    if remedy := " ".join(dict.fromkeys(change.remedy for change in changes if change.remedy and not change.is_lost)):
-        raise BevelError(
+    if remedy := " ".join(dict.fromkeys(change.remedy for change in changes if change.remedy)):
+        refusal = BevelError(
             Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
         )
-    if remedy := " ".join(change.remedy for change in changes if change.is_lost):
-        refusal = BevelError(
-            Code.DESTRUCTIVE, "This deployment is blocked until the network is restored.", remedy=remedy
-        )
-        if exit_code:
+        if exit_code or not all(change.is_presumed for change in changes if change.remedy):
             raise refusal
         from bevel_tui.output import errors
 

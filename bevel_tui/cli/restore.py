@@ -43,6 +43,12 @@ from bevel_tui.records.errors import BevelError, Code
     help="StorageClass for the volumes. Default: the class in the preset, or the cluster's default.",
 )
 @click.option("--without-volumes", is_flag=True, help="Restore only the keys, genesis and certificates.")
+@click.option(
+    "--allow-destructive",
+    metavar="ORG",
+    multiple=True,
+    help="Restore this organization even though the cluster has recorded other keys for it.",
+)
 @options.kubeconfig
 @options.yes
 @options.color
@@ -53,6 +59,7 @@ def command(
     vault: str | None,
     storage_class: str | None,
     without_volumes: bool,
+    allow_destructive: tuple[str, ...],
     kubeconfig: str | None,
     yes: bool,
     color: str,
@@ -81,6 +88,7 @@ def command(
         context=target_context,
         folder=file.parent,
         identities=identities,
+        allow_destructive=allow_destructive,
         storage_class=storage_class,
         vault=vault,
         kubeconfig=kubeconfig,

@@ -24,9 +24,9 @@ _DESCRIPTION = ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE)
 
 async def connect_client(context: str, kubeconfig: str | None) -> Cluster:
     """Connect the real client. Raises BevelError."""
-    from bevel_tui.kube.client import KubeClient
+    from bevel_tui.kube.guarded_client import GuardedClient
 
-    return await KubeClient.connect(context, kubeconfig)
+    return await GuardedClient.connect(context, kubeconfig)
 
 
 async def connect_all(

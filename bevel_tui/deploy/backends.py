@@ -34,8 +34,9 @@ def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, 
 
 async def _choose_driver(options: RunOptions, environ: Mapping[str, str]) -> HelmDriver:
     from bevel_tui.helm.choose_driver import choose
+    from bevel_tui.helm.guarded_driver import GuardedDriver
 
-    return await choose(options.helm, environ=environ)
+    return GuardedDriver(await choose(options.helm, environ=environ))
 
 
 def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, Access]) -> Charts:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.deploy.losses import network_state
 from bevel_tui.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
 from bevel_tui.deploy.replan import make_final_plan
 from bevel_tui.deploy.run.check_barriers import CheckRounds
@@ -28,6 +29,7 @@ async def check_body(run: Run) -> bool:
     if opened is None:
         return False
     steps, cluster_errors = opened
+    refusals = await run.cancel.unless_stopped(network_state.check_state(run)) or []
     reach = run.backends.reach(run.network, run.options)
     by_id = {step.id: step for step in steps}
     ours = (step.id for step in steps if step.managed and step.cluster in run.clusters)
@@ -50,7 +52,7 @@ async def check_body(run: Run) -> bool:
         try:
             if step.managed and step.cluster in run.clusters:
                 result = await run_checks(asking, run.clusters[step.cluster], step)
-                return _report_lost(run, step) or result
+                return _report_refusals(run, step, refusals) or result
             managed_access = next(iter(run.clusters.values()))
             if not step.managed:
                 return await ask_elsewhere(reach, managed_access, step, run.emit)
@@ -64,21 +66,12 @@ async def check_body(run: Run) -> bool:
     return True
 
 
-def _report_lost(run: Run, step: CheckStep) -> Result | None:
-    """Report the lost organizations of a cluster as failed checks. Return None if there are none."""
-    lost = [organization for organization in run.history.lost_organizations if organization.cluster == step.cluster]
-    for organization in lost:
-        result = CheckResult(
-            id="ledger-organizations",
-            cluster=organization.cluster,
-            target=f"organization {organization.name}",
-            status="failed",
-            summary=f"{organization.missing} missing in namespace {organization.namespace}",
-            code="ledger-lost-organization",
-            remedy=organization.remedy,
-        )
+def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> Result | None:
+    """Report what blocks a deployment in the step's cluster. Return None if nothing does."""
+    results = [result for result in refusals if result.cluster == step.cluster]
+    for result in results:
         run.emit(CheckDone(step=step.id, result=result))
-    return Result("failed", lost[0].cause, lost[0].remedy) if lost else None
+    return Result("failed", results[0].summary, results[0].remedy) if results else None
 
 
 async def _check_unreadable_cluster(

@@ -211,7 +211,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
         await gateways_first.execute_rest(run, ctx)
         return
     installed_releases = await found_releases(run, run.history.removals.steps)
-    removal = Removal(run, ctx.tools.driver, installed_releases, purge=True, kept=run.history.removals.kept)
+    removal = Removal(run, ctx.tools.driver, installed_releases, run.history.permit, kept=run.history.removals.kept)
     needs = {step.id: tuple(need for need in step.needs if need in removal_ids) for step in run.history.removals.steps}
     early_steps = tuple(step for step in run.history.removals.early if step.id in removal_ids)
     if early_steps:

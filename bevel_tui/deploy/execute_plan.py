@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Hashable, Mapping
 
 from bevel_tui.deploy.decide.decision import may_change
@@ -12,7 +13,7 @@ from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.deploy.run_step import carry_out
 from bevel_tui.plan.early_start_conditions import collect_waits
-from bevel_tui.plan.ownership import run_needs
+from bevel_tui.plan.ownership import acting_in, run_needs
 from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
 
 #: part of a step that is reached when the step begins
@@ -36,7 +37,11 @@ async def execute_plan(run: Run, ctx: RunContext) -> None:
     async def perform(task: Task, hold: Hold) -> Result:
         hold.reached(BEGUN)
         is_retry = progress.attempts[task.id] > 1
-        return await carry_out(ctx, progress.steps[task.id], hold, task.budget, again=is_retry)
+        step = progress.steps[task.id]
+        with contextlib.ExitStack() as permits:
+            for name in ctx.clusters.keys() & acting_in(step):
+                permits.enter_context(run.history.permit.use(step.id, ctx.clusters[name].context))
+            return await carry_out(ctx, step, hold, task.budget, again=is_retry)
 
     try:
         await execute(

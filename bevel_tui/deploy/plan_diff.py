@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Literal
 
 from bevel_tui.clusters.connect_clusters import close_connections
@@ -17,14 +17,13 @@ from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.backends import Backends
+from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.decision import Action, Decision, may_change
 from bevel_tui.deploy.decide.destructive_changes import begins_new_ledger, is_harmless
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX
 from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
-from bevel_tui.deploy.losses import lost_organization_keys, refused_genesis
 from bevel_tui.deploy.losses.forget_clusters import list_forgotten_clusters
-from bevel_tui.deploy.losses.interrupted_backups import refuse_interrupted_work
 from bevel_tui.deploy.prepare import compare_run
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
@@ -152,8 +151,8 @@ class Change:
     differences: tuple[Difference, ...] = ()
     needs: str = ""
     remedy: str = ""
-    #: the step is refused because the keys of its organization are lost
-    is_lost: bool = False
+    #: only records that do not identify these clusters say that keys are lost
+    is_presumed: bool = False
 
 
 async def find_changes(
@@ -175,16 +174,22 @@ async def find_changes(
     try:
         with workdir() as work:
             ctx = await compare_run(run, watcher, work)
-            await refused_genesis.refuse(run)
-            await refuse_interrupted_work(run)
-            all_changes = [*_lost_organization_changes(run), *_destructive_changes(run), *_refused_uses(run)]
+            state_verdicts = [verdict for verdict in run.history.verdicts if verdict.is_about_state]
+            loss_gate.enforce(v for v in state_verdicts if v.change.kind in {"use-genesis", "use-unfinished"})
+            all_changes = [*map(_describe_verdict, state_verdicts), *_destructive_changes(run)]
             all_changes += [
                 Change(
                     missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse"
                 )
                 for missing in await external_dns_credentials.find(ctx)
             ]
-            refused_names = {organization.name for organization in lost_organization_keys.find_refused(run)}
+            refused_names = {verdict.change.organization for verdict in state_verdicts}
+            remedies = {
+                step: v.remedy
+                for v in run.history.verdicts
+                if v.change.kind == "replace-release"
+                for step in v.change.steps
+            }
             repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx, await rerun_jobs_after_volume_loss.find(ctx))
             for step in run.plan.steps:
                 decision = ctx.decisions.get(step.id)
@@ -193,7 +198,9 @@ async def find_changes(
                 if step.id in repairs:
                     all_changes.append(Change(step.id, "repair", repairs[step.id]))
                 if decision is not None and (may_change(decision) or decision.action == "refuse"):
-                    all_changes.append(await _describe_change(ctx, step, decision))
+                    all_changes.append(
+                        replace(await _describe_change(ctx, step, decision), remedy=remedies.get(step.id, ""))
+                    )
             all_changes += [
                 Change(
                     name,
@@ -226,19 +233,11 @@ async def _describe_change(ctx: RunContext, step: Step, decision: Decision) -> C
     return Change(step.id, action, cause, group, differing_values)
 
 
-def _lost_organization_changes(run: Run) -> list[Change]:
-    """Return the organizations whose keys are lost, without which a deployment is refused."""
-    return [
-        Change(
-            f"{organization.cluster}/{organization.namespace}",
-            "refuse",
-            f"{organization.name}: {organization.cause}",
-            "refuse",
-            remedy=organization.remedy,
-            is_lost=True,
-        )
-        for organization in lost_organization_keys.find_refused(run)
-    ]
+def _describe_verdict(verdict: loss_gate.Verdict) -> Change:
+    """Return a refusal that follows from the state of the network."""
+    change = verdict.change
+    place = f"{change.cluster}/{change.namespace}".rstrip("/")
+    return Change(place, "refuse", verdict.reason, "refuse", remedy=verdict.remedy, is_presumed=change.is_presumed)
 
 
 def _destructive_changes(run: Run) -> list[Change]:
@@ -252,21 +251,6 @@ def _destructive_changes(run: Run) -> list[Change]:
         needs = "" if consequence.kind == "never" or is_allowed else consequence.name
         destructive_changes.append(Change(consequence.path, action, consequence.reason, group, (difference,), needs))
     return destructive_changes
-
-
-def _refused_uses(run: Run) -> list[Change]:
-    """Return the gate's refusals that concern neither a field nor a removal."""
-    return [
-        Change(
-            verdict.change.subject,
-            "refuse",
-            verdict.reason,
-            "refuse",
-            remedy=" ".join(way.text for way in verdict.list_ways_out()),
-        )
-        for verdict in run.history.verdicts
-        if verdict.change.kind in {"use-data", "rename-cluster"}
-    ]
 
 
 def _removal_change(run: Run, step: Step) -> Change:

@@ -16,9 +16,7 @@ from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import returning_validators
 from bevel_tui.deploy.install.render_check import render_each_chart
 from bevel_tui.deploy.install.terminating_objects import wait_for_namespaces
-from bevel_tui.deploy.losses import irreversible_changes, lost_organization_keys, refused_genesis
-from bevel_tui.deploy.losses.interrupted_backups import refuse_interrupted_work
-from bevel_tui.deploy.losses.loss_refusals import refusal_of
+from bevel_tui.deploy.losses import irreversible_changes, lost_organization_keys
 from bevel_tui.deploy.permission_review import review_permissions
 from bevel_tui.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.deploy.remove.destroy import found_releases, is_present
@@ -38,40 +36,35 @@ from bevel_tui.records.steps import HandoffStep, Step
 async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     """Prepare everything before the first change, and refuse what would fail or destroy data. Raises BevelError."""
     removal_steps = await _plan_run(run)
-    await refused_genesis.refuse(run)
-    await refuse_interrupted_work(run)
-    _refuse_losses(run)
+    loss_gate.enforce(run.history.verdicts)
     ctx = await _open_context(run, removal_steps, watcher, work)
     for text in loss_gate.describe_kept(run.history.verdicts):
         ctx.emit(Notice(level="warning", text=text))
     await wait_for_namespaces(ctx)
     ctx.decisions = await decide_steps(ctx, observe_clusters(run))
-    ctx.schedule.returning = await returning_validators.find(run, ctx)
+    await _judge_decisions(run, ctx)
     await _read_pending_checks(run, ctx)
     report_stand_in_charts(ctx)
-    foreign_releases.refuse(ctx)
+    loss_gate.enforce(run.history.verdicts)
     await review_permissions(ctx, ctx.decisions)
     await external_dns_credentials.refuse(ctx)
     await render_each_chart(ctx)
     return ctx
 
 
-def _refuse_losses(run: Run) -> None:
-    """Refuse a deployment without keys of the network, or with changes that destroy data. Raises BevelError(DESTRUCTIVE)."""
-    if lost := lost_organization_keys.find_refused(run):
-        raise refusal_of(run.plan.network_name, lost, loss_gate.make_refusal(run.history.verdicts))
-    loss_gate.enforce(run.history.verdicts)
+async def _judge_decisions(run: Run, ctx: RunContext) -> None:
+    """Add the verdicts that depend on what each step does. Raises ApiError."""
+    ctx.schedule.returning = await returning_validators.find(run, ctx)
+    run.history.verdicts += loss_gate.judge(foreign_releases.list_replacements(ctx))
 
 
 async def judge_again(run: Run, ctx: RunContext) -> None:
-    """Judge the removals once more under the Leases, because data may have appeared meanwhile. Raises BevelError."""
-    if ctx.schedule.removals:
-        loss_gate.enforce(await _judge(run, ctx.schedule.removals))
-
-
-async def _judge(run: Run, removal_steps: tuple[Step, ...]) -> tuple[loss_gate.Verdict, ...]:
-    changes = await irreversible_changes.list_for_deployment(run, removal_steps)
-    return loss_gate.judge(changes, run.options.allow_destructive)
+    """Judge all once more under the Leases, because data may have appeared or vanished meanwhile. Raises BevelError."""
+    history = run.history
+    if history.former_state is not None:
+        history.losses = await lost_organization_keys.find(run, history.former_state, history.former_steps)
+    changes = await irreversible_changes.list_for_deployment(run, ctx.schedule.removals)
+    history.permit = loss_gate.issue_permit(changes, run.options.allow_destructive)
 
 
 async def compare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
@@ -79,6 +72,8 @@ async def compare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     removal_steps = await _plan_run(run)
     ctx = await _open_context(run, removal_steps, watcher, work)
     ctx.decisions = await decide_steps(ctx, observe_clusters(run))
+    if not any(verdict.is_about_state for verdict in run.history.verdicts):
+        await _judge_decisions(run, ctx)
     return ctx
 
 
@@ -91,8 +86,12 @@ async def _plan_run(run: Run) -> tuple[Step, ...]:
     obsolete_steps = run.history.removals.steps
     installed_releases = await found_releases(run, obsolete_steps)
     present = tuple([step for step in obsolete_steps if await is_present(run, step, installed_releases, purge=True)])
-    run.history.verdicts = await _judge(run, present)
-    kept_ids = loss_gate.list_kept_steps(run.history.verdicts, "remove-shared")
+    changes = await irreversible_changes.list_for_deployment(run, present)
+    run.history.verdicts = loss_gate.judge(changes, run.options.allow_destructive)
+    if loss_gate.make_refusal(run.history.verdicts) is None:  # removals get their permit under the Leases
+        uses = [change for change in changes if change.kind == "use-data"]
+        run.history.permit = loss_gate.issue_permit(uses, run.options.allow_destructive)
+    kept_ids = loss_gate.list_kept_steps(run.history.verdicts)
     return tuple(step for step in present if step.id not in kept_ids)
 
 

@@ -16,16 +16,18 @@ from bevel_tui.clusters.state.other_networks import Planner, find_other_networks
 from bevel_tui.clusters.state.shared_gateways import join_shared_releases, refuse_shared_domains
 from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
 from bevel_tui.deploy.dns import decide_auto_domains
-from bevel_tui.deploy.losses import loss_refusals, lost_organization_keys
+from bevel_tui.deploy.losses import lost_organization_keys, network_state
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.network.change_rules import consequences
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import refuse_new_network
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.destructive_change import GENESIS, Consequence
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
+
+_NEW_LEDGER = "the ledger starts again from its genesis"
 
 
 async def make_final_plan(run: Run) -> None:
@@ -84,18 +86,18 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     history.former_state = former_state
     former_plan = planner(former_state.applied, former_state.after(former_state.applied))
     history.consequences = consequences(former_state, run.network)
-    history.lost_organizations = await lost_organization_keys.find(run, former_state, former_plan.steps)
+    history.former_steps = exclude_clusters(former_plan.steps, run.options.forget_clusters)
+    history.losses = await lost_organization_keys.find(run, former_state, former_plan.steps)
     history.was_deployed = run.command == "deploy" and await lost_organization_keys.is_deployed(run, former_plan.steps)
-    replaced_organizations = [
-        organization
-        for organization in history.lost_organizations
-        if organization.permission in allowed and not organization.secret
-    ]
+    accepted_losses = [loss for loss in history.losses if loss.permission in allowed]
+    replaced_organizations = [loss for loss in accepted_losses if loss.kind == "create-keys"]
     history.consequences += tuple(
-        organization.consequence() for organization in replaced_organizations if organization.permission == GENESIS
+        Consequence(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
+        for loss in replaced_organizations
+        if loss.permission == GENESIS
     )
     moved_names = {consequence.name for consequence in history.consequences if consequence.kind == "move"}
-    replaced_names = {organization.name for organization in replaced_organizations}
+    replaced_names = {loss.organization for loss in replaced_organizations}
     begins_new_ledger = any(consequence.kind == "found" for consequence in history.consequences)
 
     if begins_new_ledger and GENESIS in allowed:
@@ -113,11 +115,12 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
 
     rebuilt_names: set[str] | None = None  # all
     if not begins_new_ledger:
-        rebuilt_names = moved_names | {o.name for o in replaced_organizations if not o.in_vault}
-    replaced_nodes = loss_refusals.replaced_nodes(history.lost_organizations, allowed)
+        rebuilt_names = moved_names | {loss.organization for loss in replaced_organizations if not loss.is_in_vault}
+    replaced_nodes = {step for loss in accepted_losses for step in loss.steps}
     history.removals = find_removal_steps(former_plan.steps, run.plan.steps, anew=rebuilt_names, nodes=replaced_nodes)
-    history.former_steps = exclude_clusters(former_plan.steps, run.options.forget_clusters)
-    await open_former_clusters(run, former_state, history.removals)
+    history.renamed_clusters = await network_state.list_renamed_clusters(run, former_state)
+    if run.command != "check" and not history.renamed_clusters:
+        await open_former_clusters(run, former_state, history.removals)
 
 
 async def read_stored(run: Run) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 from bevel_tui.output import checks
 from bevel_tui.output.checks import counts_in_words, ledger_line, problems
 from bevel_tui.output.text_stream import Paper
+from bevel_tui.records.destructive_change import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.checks import cells
 from bevel_tui.views.next_steps import NextStep, lines
@@ -79,6 +80,8 @@ def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
     took = duration(finished.duration)
     past_participle = _DONE.get(view.command, "done")
     network_text = f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
+    if any(notice.code == OTHERS_STAY for notice in view.notices):
+        network_text = f"Your part of network {view.network}"
     if not view.network:
         network_text = "The run"
     sentences: dict[str, str] = {

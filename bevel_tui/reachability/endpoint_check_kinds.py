@@ -172,11 +172,17 @@ LEDGER_KINDS: tuple[CheckKind, ...] = (
     ),
     CheckKind(
         "ledger-organizations",
-        "Does each deployed organization have its releases and keys?",
+        "Does each deployed organization have its own keys, so that a deployment would be accepted?",
         "an organization in the network's record",
-        "The missing items and their expected location. The check is shown only if it fails.",
+        "What `deploy` would refuse, and where. The check is shown only if it fails.",
         "The namespace or its contents were deleted. Restore the backup, because the ledger does not accept new keys.",
-        failures=(Failure("ledger-lost-organization", "The releases and keys, or the genesis, are missing."),),
+        failures=(
+            Failure("ledger-lost-organization", "The releases and keys, a single key, or the genesis are missing."),
+            Failure("ledger-other-keys", "The keys or volumes belong to another ledger or network."),
+            Failure("ledger-other-cluster", "A context leads to another cluster, or a cluster has another name."),
+            Failure("ledger-interrupted-backup", "A backup or restore was interrupted."),
+            Failure("ledger-refused-genesis", "No node can start with the genesis."),
+        ),
     ),
     CheckKind(
         "ledger-members",

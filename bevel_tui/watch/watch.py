@@ -12,10 +12,12 @@ import contextlib
 import time
 from collections.abc import AsyncGenerator, Mapping
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from typing import Any
 
 from bevel_tui.diagnosis.rules.not_yet_created import at_work
 from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.kube.guarded_client import GuardedClient
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import organizations_in, seen_by
@@ -42,7 +44,7 @@ PATIENCE = 4.0
 
 
 async def connect(context: str, kubeconfig: str | None) -> KubeClient:
-    return await KubeClient.connect(context, kubeconfig)
+    return await GuardedClient.connect(context, kubeconfig)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -435,15 +437,18 @@ async def take_snapshot(wanted: WatchScope, *, within: float = 15.0, probe: bool
 
     Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
     """
+    from bevel_tui.watch.network_verdict import read_verdict
+
     async with Watching(wanted) as watching:
         await watching.settled(within)
         if probe:
             from bevel_tui.watch.checks import probe_once
 
             await asyncio.gather(*(probe_once(watching, network) for network in watching.networks()))
+        verdicts = await asyncio.gather(*(read_verdict(watching, network, within) for network in watching.networks()))
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in watching.networks()]
-        snapshot = replace(snapshot, checks=(*snapshot.checks, *(failure for failure in failures if failure)))
+        snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))
     if not snapshot.clusters:
         raise nothing_found(watching)
     return snapshot

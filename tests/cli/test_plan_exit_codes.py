@@ -9,18 +9,23 @@ from bevel_tui.deploy.plan_diff import Change
 from bevel_tui.records.errors import BevelError
 
 LOST = Change(
-    "west/carrier-bes", "refuse", "carrier: its keys are missing", "refuse", remedy="Restore the backup.", is_lost=True
+    "west/carrier-bes",
+    "refuse",
+    "carrier: its keys are missing",
+    "refuse",
+    remedy="Restore the backup.",
+    is_presumed=True,
 )
 TAKEN = Change("east/alpha-bes", "refuse", "it has keys of another network", "refuse", remedy="Choose other names.")
 REMOVED = Change("east/store-bes", "remove", "no longer in the preset", "remove", needs="store")
 
 
-def test_plain_diff_warns_about_a_lost_organization(capsys):
+def test_plain_diff_only_warns_about_a_presumed_loss(capsys):
     assert judge_changes([LOST], exit_code=False) == 0
-    assert "until the network is restored.\n  remedy: Restore the backup." in capsys.readouterr().err
+    assert "remedy: Restore the backup." in capsys.readouterr().err
 
 
-@pytest.mark.parametrize(("changes", "exit_code"), [([LOST], True), ([LOST, REMOVED], False), ([TAKEN], False)])
+@pytest.mark.parametrize(("changes", "exit_code"), [([LOST], True), ([LOST, REMOVED], False), ([LOST, TAKEN], False)])
 def test_exit_code_option_and_deletions_make_it_an_error(changes, exit_code):
     with pytest.raises(BevelError) as refusal:
         judge_changes(changes, exit_code=exit_code)

@@ -8,7 +8,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.state.fingerprints import contradicts, take_fingerprint
-from bevel_tui.deploy.decide.loss_gate import TABLE, Cost, IrreversibleChange, Row, Verdict, judge, make_refusal
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
+from bevel_tui.deploy.decide.loss_gate import TABLE, Cost, Row, Verdict, issue_permit, judge, make_refusal
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import KeysStep
 
 BETA = frozenset({"beta"})
@@ -28,6 +30,10 @@ BETA = frozenset({"beta"})
         ("remove-shared", {}, (), None),
         ("remove-shared", {"users": ("Mapping shop/shop",)}, (), "keep"),
         ("remove-shared", {"is_in_ledger": True}, (), "keep"),
+        ("remove-shared", {"owner": "prod"}, (), "share"),
+        ("reinstall", {"users": ("Mapping shop/shop",)}, (), "refuse"),
+        ("create-keys", {"consents": BETA, "permission": "beta"}, ("genesis",), "refuse"),
+        ("create-keys", {"consents": BETA, "permission": "beta"}, ("beta",), None),
         ("restore", {}, (), None),
         ("restore", {"owner": "prod"}, (), "refuse"),
     ],
@@ -39,11 +45,26 @@ def test_facts_and_consent_decide_a_change(kind: Any, facts: Any, allowed: Any, 
 
 @pytest.mark.parametrize("row", [row for row in TABLE if row.outcome == "refuse"])
 def test_every_refusal_begins_with_a_way_without_loss(row: Row) -> None:
-    words = dict.fromkeys(("former", "organization", "network", "context", "source", "command"), "{x}")
+    words = dict.fromkeys(
+        ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
+        "{x}",
+    )
     verdict = Verdict(IrreversibleChange(kind=row.kind, subject="{s}", permission="beta", words=words), row)
     first, refusal = verdict.list_ways_out()[0], make_refusal([verdict])
     assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.text
     assert refusal is not None and str(refusal.remedy).startswith(first.text)
+
+
+def test_a_permit_covers_only_listed_steps_without_a_verdict() -> None:
+    changes = [
+        IrreversibleChange(kind="remove-shared", steps=("node", "gateway", "kept")),
+        IrreversibleChange(kind="delete-data", steps=("node", "gateway", "kept")),
+        IrreversibleChange(kind="remove-shared", steps=("gateway",), users=("Mapping shop/shop",)),
+        IrreversibleChange(kind="delete-data", steps=("kept",), owner="prod"),
+    ]
+    assert issue_permit(changes).grants == {("uninstall", "node"), ("delete", "node"), ("uninstall", "kept")}
+    with pytest.raises(BevelError):
+        issue_permit([*changes, IrreversibleChange(kind="delete-data", consents=BETA, permission="beta")])
 
 
 def secret(name: str, **values: str) -> dict[str, Any]:

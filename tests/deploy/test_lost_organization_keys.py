@@ -9,94 +9,58 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.deploy.losses.loss_refusals import (
-    LostKeys,
-    MisledContext,
-    UnnamedOrganization,
-    UnrecordedOrganization,
-    is_refused,
-    refusal_of,
-    replaced_nodes,
-)
-from bevel_tui.deploy.losses.lost_organization_keys import choose_way_on, find, find_unrecorded
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
+from bevel_tui.deploy.decide.loss_gate import judge, make_refusal
+from bevel_tui.deploy.losses.lost_organization_keys import find, find_unrecorded, mark_listed
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
-from bevel_tui.records.destructive_change import GENESIS, LostOrganization
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.destructive_change import GENESIS
 from bevel_tui.records.steps import ReleaseStep
 from tests.deploy.conftest import MemoryCluster
 from tests.network.documents import INDY, change, network
 
 
-def lost(**fields: Any) -> LostKeys:
-    place = {"name": "beta", "cluster": "west", "context": "prod", "namespace": "beta-bes", "missing": "Secret s is"}
-    return LostKeys(**{**place, "permission": "s", "secret": "s", "release": "member-1", "anew": "member-1", **fields})
-
-
-@pytest.mark.parametrize(
-    ("loss", "allowed", "refused"),
-    [
-        (lost(), (), True),
-        (lost(), ("s",), False),
-        (lost(), ("member-1",), False),
-        (lost(anew=GENESIS), ("member-1", "beta"), True),
-        (lost(anew=GENESIS), (GENESIS,), False),
-    ],
-)
-def test_a_lost_key_needs_the_name_that_the_remedy_gives(
-    loss: LostKeys, allowed: tuple[str, ...], refused: bool
-) -> None:
-    assert is_refused(loss, allowed) == refused
-
-
-ORGANIZATION = {
-    "name": "beta",
-    "cluster": "west",
-    "context": "prod",
-    "namespace": "beta-bes",
-    "missing": "its releases and keys are",
-    "permission": "beta",
-}
-
-
-@pytest.mark.parametrize("loss", [LostOrganization(**ORGANIZATION), UnnamedOrganization(**ORGANIZATION), lost()])
-def test_a_new_ledger_needs_no_further_permission_for_lost_organizations(loss: LostOrganization) -> None:
-    assert is_refused(loss, (GENESIS,))
-    assert not is_refused(loss, (GENESIS,), begins_new_ledger=True)
+def lost(kind: Any = "create-keys", **facts: Any) -> IrreversibleChange:
+    words = dict.fromkeys(("network", "context", "lack", "secret", "release", "effect"), "x")
+    return IrreversibleChange(kind=kind, words=words, **{"organization": "beta", "permission": "beta", **facts})
 
 
 def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
-    change = BevelError(Code.DESTRUCTIVE, "Refused.", details=("chain_id",), remedy="--allow-destructive genesis")
-    refusal = refusal_of("trade", [LostOrganization(**ORGANIZATION)], change)
-    assert len(refusal.details) == 2
-    assert all(f"--allow-destructive {name}" in str(refusal.remedy) for name in (GENESIS, "beta"))
-
-
-def test_an_organization_without_records_may_be_new() -> None:
-    remedy = UnrecordedOrganization(**ORGANIZATION).remedy
-    assert remedy.index("bevel-tui restore") < remedy.index("If it is new")
-    assert "remove beta from the preset, deploy, and add it again" in remedy and "allow-destructive" not in remedy
-
-
-def test_only_installed_nodes_are_removed_for_new_keys() -> None:
-    assert replaced_nodes([lost()], ("member-1",)) == {"west/beta-bes/member-1"}
-    assert replaced_nodes([lost(is_installed=False)], ("member-1",)) == frozenset()
-    assert replaced_nodes([lost()], ("s",)) == frozenset()
+    field = IrreversibleChange(kind="set-field", subject="chain_id", permission=GENESIS)
+    refusal = make_refusal(judge([field, lost(), lost(organization="gamma", permission="gamma")]))
+    assert refusal is not None and len(refusal.details) == 3
+    remedy = str(refusal.remedy)
+    ways = [
+        "backup of beta",
+        "backup of gamma",
+        *(f"--allow-destructive {name}" for name in ("beta", "gamma", GENESIS)),
+    ]
+    assert sorted(ways, key=remedy.index) == ways
 
 
 @pytest.mark.parametrize(
-    ("fields", "effect"),
+    ("loss", "way_on"),
     [
-        ({}, "--allow-destructive member-1 recreates member-1 with new keys and an empty volume"),
-        ({"is_installed": False}, "--allow-destructive member-1 gives member-1 new keys"),
-        ({"anew": GENESIS}, "Only if no other node has the ledger: --allow-destructive genesis"),
-        ({"anew": GENESIS, "is_listed": True}, "Then give beta a different `name` in the preset"),
-        ({"anew": "beta", "is_bound": True}, "remove beta from the preset, deploy, and add it again"),
+        (lost(), "--allow-destructive beta"),
+        (lost(lacks_records=True), "If it is new or no backup exists, remove beta from the preset"),
+        (lost(is_name_taken=True), "Set a different `subject` for beta"),
+        (lost(is_in_ledger=True), "remove beta from the preset, deploy, and add it again"),
+        (lost(is_in_vault=True, is_in_ledger=True), "still in Vault"),
+        (lost("replace-key", permission="member-1"), "--allow-destructive member-1"),
+        (lost("replace-key", permission=GENESIS), "that node cannot start again"),
+        (lost("replace-key", permission=GENESIS, is_listed=True), "Then give beta a different `name` in the preset"),
+        (lost("replace-key", is_in_ledger=True), "remove beta from the preset, deploy, and add it again"),
     ],
 )
-def test_the_backup_is_named_before_the_loss(fields: dict[str, Any], effect: str) -> None:
-    remedy = lost(**fields).remedy
-    assert remedy.index("bevel-tui restore") < remedy.index(effect)
+def test_the_backup_is_named_before_the_loss(loss: IrreversibleChange, way_on: str) -> None:
+    (verdict,) = judge([loss])
+    assert verdict.remedy.index("bevel-tui restore") < verdict.remedy.index(way_on)
+
+
+@pytest.mark.parametrize("holder", ["", "member-1"])
+def test_no_new_ledger_is_offered_beside_a_known_one(holder: str) -> None:
+    (verdict,) = judge([lost("begin-ledger", permission=GENESIS, holder=holder)])
+    assert ("--allow-destructive genesis" in verdict.remedy) == (not holder)
 
 
 POOL = change(
@@ -117,21 +81,10 @@ POOL = change(
     ],
 )
 def test_a_lost_steward_returns_under_another_name(lost_names: list[str], way_on: str) -> None:
-    place = {"cluster": "east", "context": "prod", "missing": "its releases and keys are", "permission": GENESIS}
-    losses = tuple(LostOrganization(name=name, namespace=f"{name}-ns", **place) for name in lost_names)
-    remedies = [loss.remedy for loss in choose_way_on(losses, Past.of(network(POOL)), network(POOL))]
+    losses = [lost(organization=name, permission=GENESIS) for name in lost_names]
+    remedies = [verdict.remedy for verdict in judge(mark_listed(losses, Past.of(network(POOL)), network(POOL)))]
     assert all(way_on in remedy for remedy in remedies)
     assert all("no other node may fail" in remedy for remedy in remedies) == (len(lost_names) == 1)
-
-
-def test_a_new_cluster_behind_a_context_can_still_be_restored() -> None:
-    loss = LostOrganization(**ORGANIZATION)
-    misled = MisledContext.of(loss, "another cluster", is_new=True)
-    assert misled.remedy.index("`context` for cluster west") < misled.remedy.index("bevel-tui restore")
-    assert not is_refused(misled, ("beta",))
-    swapped = MisledContext.of(loss, "cluster east of this network", is_new=False)
-    assert "restore" not in swapped.remedy
-    assert is_refused(swapped, ("beta", GENESIS), begins_new_ledger=True)
 
 
 @pytest.mark.parametrize(
@@ -165,5 +118,5 @@ async def test_organizations_that_others_need_are_missing_without_records(
     assert await find_unrecorded(run) == unrecorded
     past = replace(Past.of(wanted), created=frozenset(unrecorded))
     losses = await find(run, past, plan.steps)
-    assert {loss.name for loss in losses} == unrecorded
-    assert all(isinstance(loss, UnrecordedOrganization) == (loss.name == "carrier") for loss in losses)
+    assert {loss.organization for loss in losses} == unrecorded
+    assert all(loss.lacks_records == (loss.organization == "carrier") for loss in losses)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import copy
 import json
-import re
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
@@ -46,10 +45,18 @@ async def succeed(operator: Operator, command: str = f"bevel-tui deploy --preset
     return result.output
 
 
-async def refuse(operator: Operator, words: str, diff: str = DIFF) -> None:
+async def refuse(operator: Operator, words: str) -> None:
     """`plan --diff` and `deploy` both refuse, with these words."""
-    for result in (await operator.run(diff), await operator.deploy()):
+    for result in (await operator.run(DIFF), await operator.deploy()):
         assert result.code == 2 and words in " ".join(result.output.split()), result
+
+
+async def agree(operator: Operator, words: str) -> None:
+    """All five commands report the same problem."""
+    await refuse(operator, words)
+    for command, code in (("check", 5), ("status", 7), ("diagnose", 7)):
+        result = await operator.run(f"bevel-tui {command} --preset {PRESET}")
+        assert result.code == code and (command == "status" or words in " ".join(result.output.split())), result
 
 
 @told("besu", 1)
@@ -78,7 +85,8 @@ async def test_what_destroy_keeps_is_protected_like_a_running_network(operator: 
 async def test_records_stay_until_the_last_organization_leaves(operator: Operator) -> None:
     await succeed(operator)
     records = list_names(operator, "east", "ConfigMap", "bevel-tui")
-    assert "organization alpha" in await succeed(operator, f"{DESTROY} --as beta --purge-data")
+    output = await succeed(operator, f"{DESTROY} --as beta --purge-data")
+    assert "organization alpha" in output and "Your part of network trade is removed" in output
     assert list_names(operator, "east", "ConfigMap", "bevel-tui") == records
     await succeed(operator, f"{DESTROY} --as alpha --purge-data")
     assert not list_names(operator, "east", "ConfigMap", "bevel-tui")
@@ -102,9 +110,18 @@ async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None
     assert all(key in keys for key in read_data(operator, "east", "beta-bes").values())
 
     await succeed(operator, "kubectl --context east delete namespace beta-bes")
-    (last_way,) = re.findall(r"kubectl .*", refused.output)
-    await succeed(operator, last_way)
-    await succeed(operator, other)
+    assert "--allow-destructive beta" in refused.output
+    await succeed(operator, f"{other} --allow-destructive beta")
+    await agree(operator, "other keys than beta had")
+
+    await succeed(operator, "kubectl --context east delete namespace beta-bes")
+    await succeed(operator, right)
+    await succeed(operator)
+    await succeed(operator, DESTROY)
+    await succeed(operator, "kubectl --context east delete namespace bevel-tui")
+    await succeed(operator, "kubectl --context east -n beta-bes delete secret --all")
+    assert "PersistentVolumeClaim" in (await operator.run(other)).output, "only the volume tells of its keys"
+    await agree(operator, "bevel-tui restore")
 
 
 @told("besu", 2)
@@ -133,7 +150,7 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
     await succeed(operator, f"kubectl --context west {keys} '{json.dumps({'stringData': values})}'")
     await refuse(operator, "other keys than beta had")
     await succeed(operator, "kubectl --context west delete namespace beta-bes bevel-tui")
-    await refuse(operator, "bevel-tui restore", f"{DIFF} --exit-code")  # without it, lost keys are a warning
+    await refuse(operator, "bevel-tui restore")
 
 
 @told("besu", 2)

@@ -1,4 +1,4 @@
-"""The identity of each cluster of a network, stored in its inventories.
+"""The identity of each cluster of a network, stored in its inventories and founding records.
 
 A context can lead to another cluster than before: somebody has changed the kubeconfig, or has swapped two contexts. Without
 the identities, such a cluster looks like an emptied one.

@@ -2,6 +2,7 @@
 
 Names say nothing about a ledger, because one preset can serve production and staging. The founding record therefore has
 the fingerprint of each organization. It is derived from content, so a backup of any version can be compared with it.
+Keys, claims and namespaces carry it as an annotation, so that they still tell their ledger when the records are lost.
 
 Not every platform stores a public key beside each private one, so the private keys are hashed. Passwords and short values
 are left out, because they could be guessed from a hash.
@@ -14,11 +15,13 @@ import hashlib
 import json
 from collections.abc import Collection, Iterable, Mapping
 
-from bevel_tui.records.objects import Object, get_name
+from bevel_tui.records.objects import Object, get_annotations, get_name
 from bevel_tui.records.steps import KeysStep, PasswordsStep, ReleaseStep, Step
 
 #: entry of the founding record: the fingerprint of each organization
 KEY = "fingerprints.json"
+#: annotation of the objects with an organization's data: its network and its fingerprint
+ANNOTATION = "bevel-tui.dev/fingerprint"
 #: minimum length of a key in bytes
 _SHORTEST = 32
 
@@ -63,6 +66,20 @@ def read_recorded(founding: Mapping[str, str]) -> dict[str, Fingerprint]:
         return {str(name): dict(entries) for name, entries in json.loads(founding.get(KEY) or "{}").items()}
     except (ValueError, TypeError, AttributeError):  # somebody has edited it
         return {}
+
+
+def format_mark(network: str, fingerprint: Fingerprint) -> str:
+    """Return the value of `ANNOTATION`."""
+    return json.dumps({"network": network, "keys": fingerprint}, sort_keys=True, separators=(",", ":"))
+
+
+def read_mark(obj: Object) -> tuple[str, Fingerprint]:
+    """Return the network and the fingerprint in an object's annotation. Both are empty if it has none."""
+    try:
+        mark = json.loads(get_annotations(obj)[ANNOTATION])
+        return str(mark["network"]), dict(mark["keys"])
+    except (KeyError, ValueError, TypeError):
+        return "", {}
 
 
 def _hash_entries(objects: Iterable[Object]) -> dict[str, str]:

@@ -116,6 +116,12 @@ async def delete_dead_lease(client: Cluster, network: str, now: Callable[[], flo
         await client.delete(lease_ref(network), uid=lease["metadata"].get("uid"))
 
 
+async def is_held(client: Cluster, network: str) -> bool:
+    """Whether a run that may still be alive holds a network's Lease. Raises ApiError."""
+    spec = get_spec(await client.get(lease_ref(network)) or {})
+    return not _is_unheld(spec) and _measure_age(spec, time.time()) <= _read_duration(spec)
+
+
 class Lease:
     """The Lease of a network in one cluster. Call `acquire`, then `release`. It is renewed in between.
 

@@ -7,6 +7,7 @@ a genesis exists. Before that, every part of the preset can still change.
 
 from __future__ import annotations
 
+import contextlib
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -20,7 +21,7 @@ from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.clusters.labels import HOME, MANAGED_BY, PART_OF, RESTORED, US, object_name
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import fingerprints, interrupted_checks, inventory, received_bundles
+from bevel_tui.clusters.state import cluster_identities, fingerprints, interrupted_checks, inventory, received_bundles
 from bevel_tui.clusters.state.bundle_file import bundle_error
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.defaults import assume_running, resolve_defaults
@@ -110,21 +111,21 @@ def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, finger
     return recorded
 
 
-async def list_claimants(client: Cluster, network: Network, namespace: str) -> list[str]:
-    """Return the other networks of this platform whose founding records name a namespace. Raises ApiError."""
-    claimants = []
+def recall_uids(stored: Mapping[str, StoredHistory]) -> dict[str, str]:
+    """Return the recorded identity of each cluster. `stored` is the result of `read`."""
+    histories = sorted(stored.values(), key=lambda history: not (history.inventory_backup or history.founding_backup))
+    return cluster_identities.recorded_uids(data for each in histories for data in (each.founding, each.inventory))
+
+
+async def read_other_pasts(client: Cluster, network: str) -> list[Past]:
+    """Return the other networks that have a founding record in a cluster, also after `destroy`. Raises ApiError."""
+    pasts = []
     for record in await client.list("v1", "ConfigMap", HOME, labels=f"{MANAGED_BY}={US}"):
-        name = get_labels(record).get(PART_OF, network.name)
-        if name == network.name or get_name(record) != founding_name(name):
-            continue
-        try:
-            past = of_data(record.get("data") or {})
-        except (ValueError, KeyError, TypeError, AttributeError, BevelError):  # a network of a newer version
-            continue
-        namespaces = {namespace_of(past.founding, organization) for organization in past.joined.values()}
-        if past.founding.platform.type == network.platform.type and namespace in namespaces:
-            claimants.append(name)
-    return claimants
+        name = get_labels(record).get(PART_OF, network)
+        if name != network and get_name(record) == founding_name(name):
+            with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):  # of a newer version
+                pasts.append(of_data(record.get("data") or {}))
+    return pasts
 
 
 def _select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapping[str, str]]:
@@ -386,19 +387,25 @@ async def has_genesis(founding: Network, clusters: Mapping[str, Access]) -> bool
         raise cluster_error(access.client, error) from None
 
 
-def document(past: Past, network: str, keys: Mapping[str, fingerprints.Fingerprint] | None = None) -> dict[str, Any]:
+def document(
+    past: Past,
+    network: str,
+    keys: Mapping[str, fingerprints.Fingerprint] | None = None,
+    uids: Mapping[str, str] | None = None,
+) -> dict[str, Any]:
     """Return the ConfigMap for a past. It has no network label, so that `inventory.networks` does not include it.
 
     A label for each organization with keys tells diagnosis about them, which reads no values of ConfigMaps. `keys` are
-    the fingerprints of the organizations.
+    the fingerprints of the organizations, and `uids` the identities of the clusters.
     """
+    facts = {fingerprints.KEY: keys, cluster_identities.KEY: uids}
     created = {f"{CREATED}{name}": "true" for name in sorted(past.created or ())}
     labels = {MANAGED_BY: US, PART_OF: network, **created}
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {"name": ref(network).name, "namespace": HOME, "labels": labels},
-        "data": to_data(past) | ({fingerprints.KEY: json.dumps(keys, sort_keys=True)} if keys else {}),
+        "data": to_data(past) | {key: json.dumps(value, sort_keys=True) for key, value in facts.items() if value},
     }
 
 

@@ -17,6 +17,7 @@ from bevel_tui.clusters.labels import is_ours
 from bevel_tui.clusters.observe import CachedCluster
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.deploy.decide.gitops_releases import WORKLOADS, program_of, release_of
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.gateways.running import RunningGateway, running_gateways
@@ -137,31 +138,23 @@ async def defer_to_gitops(observed: CachedCluster, step: ReleaseStep, repair: Re
     return Repair("refuse", f"{program} applies it: make this change in the Git repository that {program} syncs from")
 
 
-def refuse(ctx: RunContext) -> None:
-    """Raise BevelError(DESTRUCTIVE) if the deployment would change releases of other programs. Nothing is changed yet."""
-    refused: dict[str, str] = {}
-    replaceable: list[str] = []
+def list_replacements(ctx: RunContext) -> list[IrreversibleChange]:
+    """Return the releases of other programs that the deployment would have to change."""
+    changes = []
     for name, decided in ctx.decisions.items():
         step = ctx.progress.steps[name]
-        if not isinstance(step, ReleaseStep) or decided.action != "refuse":
-            continue
-        if decided.repair is TABLE["unknown", "none"]:  # an operation in progress ends the step, not the run
-            continue
-        refused.setdefault(decided.cause, f"{full_name(step)}: {decided.cause}")
-        if decided.repair is not None and decided.repair.replaceable:
-            replaceable.append(full_name(step))
-    if not refused:
-        return
-    remedy = "Change the preset as shown, and run the same command again."
-    if replaceable:
-        flags = " ".join(f"--allow-destructive {quoted(name)}" for name in replaceable)
-        remedy += f" If nobody else needs these releases, allow bevel-tui to replace them: {flags}"
-    raise BevelError(
-        Code.DESTRUCTIVE,
-        "The deployment would change releases that belong to other programs. Nothing was changed.",
-        details=tuple(refused.values()),
-        remedy=remedy,
-    )
+        # an operation in progress ends the step, not the run
+        if (
+            isinstance(step, ReleaseStep)
+            and decided.action == "refuse"
+            and decided.repair is not TABLE["unknown", "none"]
+        ):
+            permission = full_name(step) if decided.repair is not None and decided.repair.replaceable else ""
+            subject = f"{full_name(step)}: {decided.cause}"
+            changes.append(
+                IrreversibleChange(kind="replace-release", subject=subject, steps=(name,), permission=permission)
+            )
+    return changes
 
 
 def is_removable(step: ReleaseStep, records: Sequence[Record], owner: str, *, adopted: bool, applied: bool) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from bevel_tui.deploy.decide.loss_gate import IrreversibleChange
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX
 from bevel_tui.records.destructive_change import Consequence
 from bevel_tui.records.steps import ReleaseStep, Step

@@ -1,50 +1,34 @@
-"""The gate for changes that cannot be undone: one table that `deploy`, `plan --diff`, `destroy` and `restore` ask. Pure.
+"""The gate for changes that cannot be undone: one table that every command asks. Pure.
 
 A command lists its irreversible changes, each with facts from the clusters: whose data it is, who else uses it, and which
 names of ``--allow-destructive`` consent to it. The first row of `TABLE` that applies decides. A change to which no row
-applies is carried out. A new danger is therefore a new fact or a new row, and every command gets the same answer.
+applies gets a permit. A new danger is therefore a new fact or a new row, and every command gets the same answer.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from enum import IntEnum
-from typing import Literal
+from typing import Literal, get_args
 
 from bevel_tui.records.destructive_change import CONTRACT, GENESIS
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange, Kind, StateKind
+from bevel_tui.kube.permit import Permit, Verb
 from bevel_tui.records.errors import BevelError, Code
-
-Kind = Literal["set-field", "rename-cluster", "use-data", "delete-data", "remove-shared", "restore"]
 
 #: the remedy for changes that only a new network could have
 IMPOSSIBLE = "Restore the previous values in the preset, or use the allowed values shown."
 #: maximum number of reasons that a refusal lists
 _NAMED = 20
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class IrreversibleChange:
-    """A change and the facts about it. `subject` names it for the user; `steps` are the ids of the steps that make it."""
-
-    kind: Kind
-    subject: str
-    steps: tuple[str, ...] = ()
-    #: the names for ``--allow-destructive`` that consent to the change, and the one to propose; empty if none does
-    consents: frozenset[str] = frozenset()
-    permission: str = ""
-    #: another network to which the data belongs
-    owner: str = ""
-    #: what else needs the objects, or runs with the keys
-    users: tuple[str, ...] = ()
-    #: the objects hold an address that a remaining ledger contains
-    is_in_ledger: bool = False
-    #: the cluster holds other keys or another genesis under the same name
-    has_other_content: bool = False
-    #: the network's records describe other keys or other clusters
-    contradicts_records: bool = False
-    #: further names and commands for the sentences of a row
-    words: Mapping[str, str] = field(default_factory=dict)
+#: what the steps of an accepted change may do
+_VERBS: Mapping[Kind, Verb] = {
+    "use-data": "create",
+    "restore": "create",
+    "remove-shared": "uninstall",
+    "reinstall": "uninstall",
+    "delete-data": "delete",
+}
 
 
 class Cost(IntEnum):
@@ -55,7 +39,7 @@ class Cost(IntEnum):
     LEDGER = 2
 
 
-@dataclass(frozen=True, slots=True, order=True)
+@dataclass(frozen=True, slots=True)
 class WayOut:
     """One thing that the user can do about a verdict."""
 
@@ -65,32 +49,92 @@ class WayOut:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A rule. ``refuse`` stops the command before its first change; ``keep`` lets it go on without this change.
+    """A rule. ``refuse`` stops the command before its first change. ``keep`` lets it go on without this change, and
+    warns. ``share`` does so without a warning.
 
-    The sentences are templates with `subject`, `owner`, `users`, `flags` and the `words` of the change.
+    The sentences are templates with `flags` (the consents that are needed), and the texts and `words` of the change.
     """
 
     kind: Kind
     applies: Callable[[IrreversibleChange], object]
-    outcome: Literal["refuse", "keep"]
+    outcome: Literal["refuse", "keep", "share"]
     reason: str
     ways_out: tuple[WayOut, ...] = ()
     message: str = "The changed preset would destroy parts of the running network."
+    code: Code = Code.DESTRUCTIVE
 
 
 _CONSENT = (
     WayOut(Cost.NOTHING, "Undo the change in the preset."),
     WayOut(Cost.DATA, "If the change is intended, add: {flags}"),
 )
+_RESTORE = "bevel-tui restore FILE --key KEY-FILE --context {context}"
+_NO_BACKUP = "Only if no backup of {organization} exists:"
+_NEW_KEYS = "a deployment would create new keys, which the ledger does not accept"
+_READMIT = WayOut(Cost.DATA, f"{_NO_BACKUP} remove {{organization}} from the preset, deploy, and add it again.")
+_NEW_SUBJECT = WayOut(
+    Cost.DATA,
+    f"{_NO_BACKUP} the ledger does not accept new keys for its legal name. Set a different `subject` for {{organization}} "
+    "in the preset, then deploy with {flags}.",
+)
+_NEW_LEDGER = WayOut(
+    Cost.LEDGER, "As a last resort, {flags} deletes every organization's data and creates a new ledger."
+)
+_GO_ON = WayOut(
+    Cost.DATA,
+    f"{_NO_BACKUP} --allow-destructive {{secret}} leaves {{release}} unchanged: that node cannot start again, but the other "
+    "nodes keep running.",
+)
 
-#: The order also ranks refusals: the first row that refuses anything gives the error its message and remedy.
+
+def _make_loss_row(kind: Kind, applies: Callable[[IrreversibleChange], object], effect: str, *ways: WayOut) -> Row:
+    """Return a row for missing keys. `ways` are those without a backup."""
+    reason = f"{{organization}}: {{subject}} missing from namespace {{namespace}} in cluster {{cluster}}; {effect}"
+    restore = WayOut(Cost.NOTHING, f"Restore the backup of {{organization}} ({_RESTORE}), then deploy.")
+    return Row(
+        kind, applies, "refuse", reason, (restore, *ways), "Network {network} exists, but cluster {cluster} {lack}."
+    )
+
+
+#: The order also ranks refusals: the first row that refuses anything gives the error its message.
 TABLE: tuple[Row, ...] = (
+    Row(
+        "use-genesis",
+        lambda change: True,
+        "refuse",
+        "An earlier version of bevel-tui created this genesis. No ledger exists yet, so nothing is lost.",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "Remove the incomplete network, then deploy again: bevel-tui destroy --preset FILE --purge-data",
+            ),
+        ),
+        "No node can start with the genesis of network {network}: {subject}.",
+    ),
+    Row(
+        "use-unfinished",
+        lambda change: change.has_other_content,
+        "refuse",
+        "{organization}: a restore has not filled {subject}",
+        (WayOut(Cost.NOTHING, f"Run the restore again: {_RESTORE}"),),
+        "A restore into namespace {namespace} in cluster {cluster} was interrupted: its volumes are incomplete.",
+        Code.STEP_FAILED,
+    ),
+    Row(
+        "use-unfinished",
+        lambda change: True,
+        "refuse",
+        "{organization}: a backup has stopped {subject}",
+        (WayOut(Cost.NOTHING, "Start them: {command}"),),
+        "A backup stopped nodes in cluster {cluster} and was interrupted before it could restart them.",
+        Code.STEP_FAILED,
+    ),
     Row(
         "rename-cluster",
         lambda change: True,
         "refuse",
-        "cluster {subject} is the cluster that the network knows as {former}",
-        (WayOut(Cost.NOTHING, "Name cluster {subject} {former} again in the preset. Its `context` can change."),),
+        "cluster {cluster} takes the place of the cluster that the network knows as {former}",
+        (WayOut(Cost.NOTHING, "Name cluster {cluster} {former} again in the preset. Its `context` can change."),),
         "A cluster of a running network keeps its name.",
     ),
     Row(
@@ -104,6 +148,89 @@ TABLE: tuple[Row, ...] = (
             WayOut(Cost.LEDGER, "Only if nobody needs that ledger, run `destroy --purge-data` with its preset."),
         ),
         "The deployment would take over the ledger of network {owner}.",
+    ),
+    Row(
+        "use-cluster",
+        lambda change: True,
+        "refuse",
+        "context {context} points to {subject}, not to cluster {cluster}, which was used for the last deployment",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "If the context is wrong, nothing is lost. Change the kubeconfig, or `context` for cluster {cluster} in the "
+                "preset, to point to the previous cluster, then deploy.",
+            ),
+        ),
+        "Network {network} exists, but context {context} points to {subject}.",
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda change: change.lacks_records,
+        "so are the network's records, which would show whether the organization was ever deployed",
+        WayOut(
+            Cost.DATA,
+            "If it is new or no backup exists, remove {organization} from the preset, deploy, and add it again.",
+        ),
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda change: change.is_listed,
+        "the ledger rejects {nodes} with new keys",
+        WayOut(
+            Cost.DATA,
+            f"{_NO_BACKUP} give {{organization}} a different `name` in the preset, then deploy; its new nodes join the ledger. "
+            "The ledger still lists {nodes} as failed, so {spare} may fail until a trustee demotes the old nodes (NODE "
+            "transaction with empty `services`).",
+        ),
+    ),
+    _make_loss_row("create-keys", lambda change: change.is_name_taken, _NEW_KEYS, _NEW_SUBJECT),
+    _make_loss_row(
+        "create-keys",
+        lambda change: change.is_in_vault,
+        _NEW_KEYS,
+        WayOut(Cost.DATA, "If the keys are still in Vault, the charts can reuse them; deploy with {flags}."),
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda change: change.permission == GENESIS,
+        "a deployment would create a second ledger",
+        _NEW_LEDGER,
+    ),
+    _make_loss_row("create-keys", lambda change: change.is_in_ledger, _NEW_KEYS, _READMIT),
+    _make_loss_row(
+        "create-keys",
+        lambda change: True,
+        _NEW_KEYS,
+        WayOut(Cost.DATA, f"{_NO_BACKUP} {{flags}} creates new keys for it."),
+    ),
+    _make_loss_row(
+        "replace-key",
+        lambda change: change.permission == GENESIS and change.is_listed,
+        _NEW_KEYS,
+        _GO_ON,
+        WayOut(Cost.DATA, "Then give {organization} a different `name` in the preset so that it joins with new keys."),
+        _NEW_LEDGER,
+    ),
+    _make_loss_row("replace-key", lambda change: change.permission == GENESIS, _NEW_KEYS, _GO_ON, _NEW_LEDGER),
+    _make_loss_row("replace-key", lambda change: change.is_in_ledger, _NEW_KEYS, _READMIT),
+    _make_loss_row("replace-key", lambda change: change.is_name_taken, _NEW_KEYS, _NEW_SUBJECT),
+    _make_loss_row(
+        "replace-key",
+        lambda change: True,
+        "a deployment cannot recreate the same key",
+        WayOut(Cost.DATA, f"{_NO_BACKUP} {{flags}} {{effect}}."),
+    ),
+    Row(
+        "begin-ledger",
+        lambda change: True,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, f"Restore the missing volumes, then deploy again: {_RESTORE}."),
+            WayOut(Cost.NOTHING, "If no backup contains them, see docs/day-two.md, section Lost volumes."),
+            WayOut(Cost.LEDGER, "As a last resort, {flags} lets these nodes begin a new ledger."),
+        ),
+        "The deployment would begin a new ledger beside the old one.",
     ),
     Row(
         "set-field",
@@ -130,7 +257,7 @@ TABLE: tuple[Row, ...] = (
         "use-data",
         lambda change: change.contradicts_records,
         "refuse",
-        "{subject} contains other keys than {organization} had at the last deployment",
+        "{subject} contains other keys than {organization} had at the last deployment, or volumes of other keys",
         (
             WayOut(Cost.NOTHING, "Check the `context` of the cluster in the preset."),
             WayOut(
@@ -166,13 +293,56 @@ TABLE: tuple[Row, ...] = (
         "{subject} would be removed, along with its volumes, keys and ledger data",
         _CONSENT,
     ),
+    Row("remove-shared", lambda change: change.owner, "share", "network {owner} uses it"),
     Row("remove-shared", lambda change: change.users, "keep", "bevel-tui keeps {subject}, because of {users}."),
     Row(
         "remove-shared",
         lambda change: change.is_in_ledger,
         "keep",
-        "bevel-tui keeps {subject}, because the ledger contains its address.",
-        (WayOut(Cost.LEDGER, "`destroy --purge-data` removes it together with the ledger."),),
+        "bevel-tui keeps {subject}, because the ledger of network {network} contains its address.",
+        (WayOut(Cost.LEDGER, "`destroy --purge-data` removes it together with that ledger."),),
+    ),
+    Row(
+        "reinstall",
+        lambda change: change.users,
+        "refuse",
+        "This would delete {users}.",
+        (WayOut(Cost.NOTHING, "Save these objects and delete them. Then deploy, and apply them again."),),
+        "The interrupted removal of {subject} must be completed first.",
+    ),
+    Row(
+        "replace-release",
+        lambda change: change.permission,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Change the preset as shown, and run the same command again."),
+            WayOut(Cost.DATA, "If nobody else needs these releases, allow bevel-tui to replace them: {flags}"),
+        ),
+        "The deployment would change releases that belong to other programs.",
+    ),
+    Row(
+        "replace-release",
+        lambda change: True,
+        "refuse",
+        "{subject}",
+        (WayOut(Cost.NOTHING, "Change the preset as shown, and run the same command again."),),
+        "The deployment would change releases that belong to other programs.",
+    ),
+    Row(
+        "import-bundle",
+        lambda change: change.has_other_content,
+        "refuse",
+        "{subject} differs from the one that you imported before",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "Ask the sender for a bundle of the running ledger. This one may come from a test network.",
+            ),
+            WayOut(Cost.LEDGER, "Only if all operators have agreed on a new ledger, add: {flags}"),
+        ),
+        "The bundle has the genesis of another ledger.",
+        Code.HANDOFF_REFUSED,
     ),
     Row(
         "restore",
@@ -207,7 +377,7 @@ TABLE: tuple[Row, ...] = (
                 Cost.NOTHING,
                 "Use the latest backup that was taken of this cluster, or name another cluster with --context.",
             ),
-            WayOut(Cost.DATA, "Only if this backup is the right one, remove the record and restore again: {command}"),
+            WayOut(Cost.DATA, "Only if this backup is the right one, add {flags}, also to the next deployment."),
         ),
         "The backup from context {source!r} does not match what context {context!r} has recorded about {organization}.",
     ),
@@ -235,17 +405,31 @@ class Verdict:
         """Why the change is refused or left out."""
         return self.fill(self.row.reason)
 
+    @property
+    def is_about_state(self) -> bool:
+        """Whether the state of the network causes the verdict, and no change of the preset."""
+        return self.change.kind in get_args(StateKind)
+
+    @property
+    def remedy(self) -> str:
+        """All ways out as one text."""
+        return " ".join(way.text for way in self.list_ways_out())
+
     def list_ways_out(self, permissions: Iterable[str] = ()) -> list[WayOut]:
-        """The ways out, the cheapest first. `permissions` are the names that all refused changes need together."""
-        ways = sorted(self.row.ways_out, key=lambda way: way.cost)
-        return [WayOut(way.cost, self.fill(way.text, permissions)) for way in ways]
+        """The ways out, the cheapest first; no new ledger while a node is known to have the old one.
+
+        `permissions` are the names that all refused changes of the preset need together.
+        """
+        ways = (way for way in self.row.ways_out if way.cost < Cost.LEDGER or not self.change.holder)
+        return [WayOut(way.cost, self.fill(way.text, permissions)) for way in sorted(ways, key=lambda way: way.cost)]
 
     def fill(self, template: str, permissions: Iterable[str] = ()) -> str:
         """A sentence of the row with the facts of the change."""
         change = self.change
         flags = " ".join(f"--allow-destructive {name}" for name in permissions or (change.permission,))
         users = ", ".join(change.users[:5]) + (f" and {len(change.users) - 5} more" if len(change.users) > 5 else "")
-        return template.format(subject=change.subject, owner=change.owner, users=users, flags=flags, **change.words)
+        texts = {name: getattr(change, name) for name in ("subject", "cluster", "namespace", "organization", "owner")}
+        return template.format_map({**texts, "users": users, "flags": flags, **change.words})
 
 
 def judge(changes: Iterable[IrreversibleChange], allowed: Collection[str] = ()) -> tuple[Verdict, ...]:
@@ -253,27 +437,39 @@ def judge(changes: Iterable[IrreversibleChange], allowed: Collection[str] = ()) 
     verdicts = []
     for change in changes:
         row = next((row for row in TABLE if row.kind == change.kind and row.applies(change)), None)
-        has_consent = not change.owner and not change.consents.isdisjoint(
-            allowed
-        )  # nobody consents for another network
+        # nobody consents for another network
+        has_consent = not change.owner and not change.consents.isdisjoint(allowed)
         if row is not None and not has_consent:
             verdicts.append(Verdict(change, row))
     return tuple(verdicts)
 
 
+def issue_permit(changes: Sequence[IrreversibleChange], allowed: Collection[str] = ()) -> Permit:
+    """Return the permit for all changes without a verdict. Raises BevelError if one is refused."""
+    verdicts = judge(changes, allowed)
+    enforce(verdicts)
+    grants = {(_VERBS[change.kind], step) for change in changes if change.kind in _VERBS for step in change.steps}
+    for verdict in verdicts:
+        for step in verdict.change.steps:  # what stays also keeps its data
+            grants -= {(_VERBS[verdict.change.kind], step), ("delete", step)}
+    return Permit(frozenset(grants))
+
+
 def make_refusal(verdicts: Iterable[Verdict]) -> BevelError | None:
-    """Return one error with every refused change; None if the command can go on."""
+    """Return one error with every refused change and every consent that is needed; None if the command can go on."""
     refused = sorted((v for v in verdicts if v.row.outcome == "refuse"), key=lambda verdict: TABLE.index(verdict.row))
     if not refused:
         return None
-    first = refused[0]
-    permissions = tuple(dict.fromkeys(verdict.change.permission for verdict in refused if verdict.change.permission))
-    ways = [way for verdict in refused if verdict.row is first.row for way in verdict.list_ways_out(permissions)]
+    ways = [way for verdict in refused if verdict.is_about_state for way in verdict.list_ways_out()]
+    others = [verdict for verdict in refused if not verdict.is_about_state]
+    permissions = tuple(dict.fromkeys(verdict.change.permission for verdict in others if verdict.change.permission))
+    ways += [way for verdict in others if verdict.row is others[0].row for way in verdict.list_ways_out(permissions)]
     reasons = list(dict.fromkeys(verdict.reason for verdict in refused))
     if len(reasons) > _NAMED:
         reasons[_NAMED:] = [f"and {len(reasons) - _NAMED} more"]
+    first = refused[0]
     return BevelError(
-        Code.DESTRUCTIVE,
+        first.row.code,
         f"{first.fill(first.row.message)} Nothing was changed.",
         details=tuple(reasons),
         remedy=" ".join(dict.fromkeys(way.text for way in sorted(ways, key=lambda way: way.cost))),
@@ -281,19 +477,18 @@ def make_refusal(verdicts: Iterable[Verdict]) -> BevelError | None:
 
 
 def enforce(verdicts: Iterable[Verdict]) -> None:
-    """Raises BevelError(DESTRUCTIVE) if a change is refused."""
+    """Raises BevelError if a change is refused."""
     refusal = make_refusal(verdicts)
     if refusal is not None:
         raise refusal
 
 
-def list_kept_steps(verdicts: Iterable[Verdict], kind: Kind) -> frozenset[str]:
-    """Return the ids of the steps whose changes of this kind are left out."""
-    kept = (verdict.change for verdict in verdicts if verdict.row.outcome == "keep" and verdict.change.kind == kind)
-    return frozenset(step for change in kept for step in change.steps)
+def list_kept_steps(verdicts: Iterable[Verdict], outcomes: Collection[str] = ("keep", "share")) -> frozenset[str]:
+    """Return the ids of the steps that stay, because rows with these outcomes say that others need them."""
+    kept = (verdict.change for verdict in verdicts if verdict.row.outcome in outcomes)
+    return frozenset(step for change in kept if change.kind == "remove-shared" for step in change.steps)
 
 
 def describe_kept(verdicts: Iterable[Verdict]) -> list[str]:
     """Return a warning for each change that is left out."""
-    kept = (verdict for verdict in verdicts if verdict.row.outcome == "keep")
-    return [" ".join([verdict.reason, *(way.text for way in verdict.list_ways_out())]) for verdict in kept]
+    return [f"{verdict.reason} {verdict.remedy}".strip() for verdict in verdicts if verdict.row.outcome == "keep"]

@@ -16,10 +16,14 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error, check_bundle, declared_private, explain_misfit
 from bevel_tui.deploy.backends import Backends
+from bevel_tui.deploy.decide import loss_gate
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.destructive_change import GENESIS
 from bevel_tui.records.steps import HandoffStep, Step
 
 
@@ -127,6 +131,25 @@ def _is_ipv4(text: str) -> bool:
     return True
 
 
+def compare_genesis(
+    network: Network, bundle: Bundle, received: received_bundles.ReceivedContent
+) -> list[IrreversibleChange]:
+    """Return the import of each genesis that was imported before. Its digest is the fingerprint of the bundle's ledger."""
+    record = platform(network.platform.type)
+    genesis_names = {f"{record.name}-genesis", *record.genesis_objects(network)}
+    return [
+        IrreversibleChange(
+            kind="import-bundle",
+            subject=f"{item.source.kind} {item.source.name}",
+            consents=frozenset({GENESIS}),
+            permission=GENESIS,
+            has_other_content=item.sha256 != received.items[item.handoff][1].sha256,
+        )
+        for item in bundle.items
+        if item.source.name in genesis_names and item.handoff in received.items
+    ]
+
+
 async def store_bundle(
     network: Network,
     plan: PlanLike,
@@ -153,7 +176,11 @@ async def store_bundle(
             raise cluster_error(client, error) from None
 
     try:
+        received = await received_bundles.read((access.client for access in clusters.values()), network.name)
+        loss_gate.enforce(loss_gate.judge(compare_genesis(network, bundle, received), options.allow_destructive))
         new_flags = await gather_all(one(name) for name in fit.clusters)
+    except ApiError as error:
+        raise cluster_error(None, error) from None
     finally:
         await close_connections(clusters.values())
     changed_clusters = tuple(name for name, new in zip(fit.clusters, new_flags, strict=True) if new)

@@ -10,6 +10,7 @@ import asyncio
 import time
 
 from bevel_tui.clusters.volume_claims import has_existing_data
+from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.decide.release_digests import expected_digest
 from bevel_tui.deploy.decide.repair_table import TABLE, find_situation, hooks_of
@@ -20,6 +21,7 @@ from bevel_tui.deploy.install.release_milestones import ReleaseParts
 from bevel_tui.deploy.install.returning_validators import take_ledger
 from bevel_tui.deploy.install.terminating_objects import wait_for_deleted_objects
 from bevel_tui.deploy.install.wait_until_ready import ReleaseWait
+from bevel_tui.deploy.losses import gateway_users
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Hold, Result
 from bevel_tui.records.shell import helm
@@ -87,7 +89,12 @@ async def _install(
         ctx.effects.created.add(step.id)
         if await has_existing_data(ctx.access(step).client, step):
             ctx.effects.inherited.add(step.id)
-    return await apply_release(ctx, step, decision, waiting, hook_timeout)
+    access, changes = ctx.access(step), []
+    if decision.repair is not None and decision.repair.uninstall:
+        steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]
+        changes.append(await gateway_users.describe_reinstallation(access.client, step, steps))
+    with loss_gate.issue_permit(changes).use(step.id, access.context, step.namespace):
+        return await apply_release(ctx, step, decision, waiting, hook_timeout)
 
 
 def _choose_hook_timeout(deadline: float | None, *, extendable: bool) -> int:

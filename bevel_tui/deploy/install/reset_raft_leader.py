@@ -15,6 +15,8 @@ import re
 
 from bevel_tui.clusters.node_roles import find_consensus_container, list_consensus_sets, reports_consensus
 from bevel_tui.clusters.volume_claims import claims_of
+from bevel_tui.deploy.decide import loss_gate
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.run.returning_nodes import ForgottenLedgers
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
@@ -22,7 +24,6 @@ from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.records.destructive_change import GENESIS
-from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.objects import has_ready_condition
 from bevel_tui.records.pod_behaviour import Behaviour
@@ -40,7 +41,7 @@ async def find(
     """Find the nodes whose blocks a leader remembers and that have lost them. `emptied` are running StatefulSets with new
     volumes, each with its cluster.
 
-    Raises ApiError, and BevelError(DESTRUCTIVE) if they would begin a new ledger while other nodes have the old one.
+    If they would begin a new ledger while other nodes have the old one, the run gets a verdict. Raises ApiError.
     """
     if run.history.former_state is None:
         return None
@@ -63,8 +64,8 @@ async def find(
     other_nodes = tuple(step for step in nodes if step not in returning)
     if returning and len(other_nodes) * 2 > len(nodes):
         return ForgottenLedgers(returning, other_nodes, tuple(crashed))
-    if absent and GENESIS not in run.options.allow_destructive:
-        _refuse_new_ledger(ctx, absent, len(nodes))
+    if absent:
+        _judge_absent_majority(run, ctx, absent, len(nodes))
     return None
 
 
@@ -105,8 +106,8 @@ async def _has_lost_blocks(ctx: RunContext, step: ReleaseStep) -> bool:
     return False
 
 
-def _refuse_new_ledger(ctx: RunContext, absent: list[ReleaseStep], total: int) -> None:
-    """Raise BevelError(DESTRUCTIVE) if another organization's nodes have the ledger."""
+def _judge_absent_majority(run: Run, ctx: RunContext, absent: list[ReleaseStep], total: int) -> None:
+    """Ask the gate if another organization's nodes have the ledger."""
     releases = [step for step in ctx.plan.steps if isinstance(step, ReleaseStep)]
     nodes = {(step.cluster, ref) for step in releases for ref in step.stores_in}
     homes = {(step.cluster, step.namespace) for step in absent}
@@ -120,15 +121,26 @@ def _refuse_new_ledger(ctx: RunContext, absent: list[ReleaseStep], total: int) -
     if not holders:
         return
     names = ", ".join(step.release for step in absent)
-    raise BevelError(
-        Code.DESTRUCTIVE,
-        f"{len(absent)} of {total} nodes that order transactions ({names}) have no volumes. "
-        f"They would create a new ledger, but {holders[0].release} in cluster {holders[0].cluster} has the old "
-        "ledger. Nothing was changed.",
-        remedy="Restore the volumes of these nodes, then deploy again: bevel-tui restore FILE --key KEY-FILE --context "
-        f"{quoted(ctx.access(absent[0]).context)}. If no copy of these volumes exists, the network cannot "
-        f"continue with the old ledger. To create a new ledger anyway, add --allow-destructive {GENESIS}",
+    subject = (
+        f"{len(absent)} of {total} nodes that order transactions ({names}) have no volumes, but {holders[0].release} in "
+        f"cluster {holders[0].cluster} has the old ledger."
     )
+    judge_new_ledger(run, absent[0], subject)  # these nodes cannot take their blocks from the holders
+
+
+def judge_new_ledger(run: Run, step: ReleaseStep, subject: str, holder: str = "") -> None:
+    """Add the verdict on a node that would begin a new ledger. `holder` is a node from which the old one can continue."""
+    change = IrreversibleChange(
+        kind="begin-ledger",
+        subject=subject,
+        cluster=step.cluster,
+        namespace=str(step.namespace),
+        consents=frozenset({GENESIS}),
+        permission=GENESIS,
+        holder=holder,
+        words={"context": quoted(run.clusters[step.cluster].context)},
+    )
+    run.history.verdicts += loss_gate.judge([change], run.options.allow_destructive)
 
 
 async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: ReleaseStep) -> Result | None:

@@ -32,16 +32,15 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.destructive_change import GENESIS
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.shell import kubectl, quoted
+from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 
 #: seconds between two requests for the newest blocks
 _AGAIN = 2.0
 #: blocks that a node may be behind the others although it has the ledger
 _LAG = 3
-_ANEW = f"--allow-destructive {GENESIS}"
 _UNKNOWN = (
     "No node in the other clusters is reachable from this machine, so bevel-tui cannot determine whether they "
     "have the ledger. If they do, reconnect them soon, because the validators will create a new ledger."
@@ -51,7 +50,7 @@ _UNKNOWN = (
 async def find(run: Run, ctx: RunContext) -> ReturningValidators | None:
     """Find the validators that would begin a new ledger although other nodes have the old one.
 
-    Raises ApiError, and BevelError(DESTRUCTIVE) if each of them would do so alone.
+    If each of them would do so alone, the run gets a verdict. Raises ApiError.
     """
     _accept_lost_keys(ctx)
     lost = await rerun_jobs_after_volume_loss.find(ctx)
@@ -80,7 +79,11 @@ async def find(run: Run, ctx: RunContext) -> ReturningValidators | None:
     if not holders or len(without_ledger) + len(absent) < enough:
         return None
     if enough == 1:
-        await _refuse_alone(ctx, absent, holders[0], height)
+        holder = f"{holders[0].release} in cluster {holders[0].cluster}"
+        for step in absent:
+            if not await claims_of(ctx.access(step).client, step):
+                subject = f"Validator {step.release} has no volume, but {holder} has the ledger up to block {height}."
+                reset_raft_leader.judge_new_ledger(run, step, subject, holder)
         return None
     order, size = [*without_ledger, *absent], enough - 1
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
@@ -97,19 +100,6 @@ def _accept_lost_keys(ctx: RunContext) -> None:
             continue
         if any(product.ref.kind == "Secret" and product.ref.name in allowed for product in step.produces):
             ctx.decisions[step.id] = replace(decision, ready=True)
-
-
-async def _refuse_alone(ctx: RunContext, absent: Iterable[ReleaseStep], holder: ReleaseStep, height: int) -> None:
-    for step in absent:
-        if not await claims_of(ctx.access(step).client, step):
-            raise BevelError(
-                Code.DESTRUCTIVE,
-                f"Validator {step.release} has no volume, so it would create a new ledger from block 0, but {holder.release} in "
-                f"cluster {holder.cluster} has the ledger up to block {height}. Nothing was changed.",
-                remedy="Restore the volume, then deploy again: bevel-tui restore FILE --key KEY-FILE --context "
-                f"{quoted(ctx.access(step).context)}. Only if no backup contains the volume, add {_ANEW}: when the nodes "
-                "reach each other, they keep the longer ledger.",
-            )
 
 
 async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:

@@ -1,49 +1,45 @@
-"""Organizations whose keys are lost although the network's record knows them.
+"""The keys and the genesis that a deployment would create again, although the network's record knows them. Only reads.
 
-A deployment would create new keys for them, which the ledger does not know, or a second ledger beside the old one. It
-is therefore refused until they are restored, or until the user asks for exactly that.
+The ledger would not know the new keys. This module finds the facts, and `loss_gate` has the ways out.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from dataclasses import asdict, replace
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import cluster_identities, interrupted_checks, recorded_state
+from bevel_tui.clusters.state import cluster_identities, fingerprints, interrupted_checks, recorded_state
+from bevel_tui.clusters.volume_claims import claims_of
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.losses import derived_objects, recover_deleted_secrets
-from bevel_tui.deploy.losses.loss_refusals import (
-    ListedOrganization,
-    LostKeys,
-    MisledContext,
-    UnnamedOrganization,
-    UnrecordedOrganization,
-    is_refused,
-)
 from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.kube.readiness import is_being_deleted, judge_readiness
 from bevel_tui.network.change_rules import is_in_genesis
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.destructive_change import GENESIS, LostOrganization
+from bevel_tui.records.destructive_change import GENESIS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
+from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 
 #: roles of nodes that other nodes do not know by their keys
 _REPLACEABLE = frozenset({"member", "peer"})
+_EVERYTHING = "its releases and keys are"
 
 
-async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[LostOrganization, ...]:
-    """Return the lost organizations of this operator. `before` is the network's past, and `steps` are those of its plan.
+async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[IrreversibleChange, ...]:
+    """Return the losses of this operator's organizations. `before` is the network's past, and `steps` are those of its plan.
 
     An organization that the preset moves to another place is not included. Raises BevelError.
     """
@@ -73,58 +69,60 @@ async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[LostOrgan
     losses = tuple(lost for examination in examinations for lost in examination)
     if not any(history.founding or history.inventory for history in run.history.config_maps.values()):
         first = founder(run.network).name
-        return tuple(loss if loss.name == first else UnrecordedOrganization(**asdict(loss)) for loss in losses)
-    return await _find_misled_contexts(run, choose_way_on(losses, before, run.network))
-
-
-async def _find_misled_contexts(run: Run, losses: tuple[LostOrganization, ...]) -> tuple[LostOrganization, ...]:
-    """Describe the losses in clusters that are not those of the last deployment, because their contexts changed."""
-    recorded_uids = cluster_identities.recorded_uids(stored.inventory for stored in run.history.config_maps.values())
-    restored_clusters = {name for name, stored in run.history.config_maps.items() if stored.inventory_backup}
-    lost_clusters = {
-        loss.cluster: run.clusters[loss.cluster]
-        for loss in losses
-        if not loss.secret and loss.cluster not in restored_clusters  # the user has chosen the new cluster
-    }
-    if not recorded_uids or not lost_clusters:
-        return losses
-    present_clusters = {
-        name: cluster_identities.describe_other_cluster(name, uid, recorded_uids)
-        for name, uid in (await cluster_identities.read_uids(lost_clusters)).items()
-    }
-    return tuple(
-        MisledContext.of(
-            loss, present_clusters[loss.cluster], is_new=present_clusters[loss.cluster] == cluster_identities.UNKNOWN
+        return tuple(
+            replace(loss, lacks_records=loss.organization != first, consents=loss.consents | {loss.permission})
+            for loss in losses
         )
-        if not loss.secret and present_clusters.get(loss.cluster)
-        else loss
-        for loss in losses
-    )
+    if not losses:
+        return ()
+    recorded_uids = recorded_state.recall_uids(run.history.config_maps)
+    uids = await cluster_identities.read_uids(run.clusters)
+    losses = _add_other_clusters(run, mark_listed(losses, before, run.network), uids, recorded_uids)
+    is_all_gone = sum(loss.subject == _EVERYTHING for loss in losses) == len(candidates)
+    is_presumed = is_all_gone and set(uids.values()).isdisjoint(recorded_uids.values())
+    return tuple(replace(loss, is_presumed=is_presumed) for loss in losses)
 
 
-def choose_way_on(losses: tuple[LostOrganization, ...], past: Past, wanted: Network) -> tuple[LostOrganization, ...]:
-    """Replace lost organizations by `ListedOrganization` if the other nodes on the ledger's list can admit new ones.
+def _add_other_clusters(
+    run: Run, losses: Iterable[IrreversibleChange], uids: dict[str, str], recorded_uids: dict[str, str]
+) -> tuple[IrreversibleChange, ...]:
+    """Add the use of clusters that are not those of the last deployment. Swapped contexts are no loss, and allow no consent."""
+    restored_clusters = {
+        name for name, stored in run.history.config_maps.items() if stored.inventory_backup or stored.founding_backup
+    }
+    changes = []
+    for loss in losses:
+        present = cluster_identities.describe_other_cluster(loss.cluster, uids.get(loss.cluster, ""), recorded_uids)
+        if not present or loss.kind == "replace-key" or loss.cluster in restored_clusters:
+            changes.append(loss)
+        elif present == cluster_identities.UNKNOWN:
+            changes += [replace(loss, kind="use-cluster", subject=present), loss]
+        else:
+            changes.append(replace(loss, kind="use-cluster", subject=present, consents=frozenset(), permission=""))
+    return tuple(changes)
+
+
+def mark_listed(losses: Collection[IrreversibleChange], past: Past, wanted: Network) -> list[IrreversibleChange]:
+    """Mark the lost organizations whose nodes the ledger lists by name, if the other nodes can admit new ones.
 
     `wanted` is the Network to deploy. A ledger with 3f + 1 nodes tolerates f failures. Nodes that have left the network count as failed.
     """
     listed_nodes = _find_listed_nodes(past.founding) | _find_listed_nodes(past.applied)
-    lost_names = {loss.name for loss in losses if not loss.secret}
-    present_nodes = {(name, node) for name, node in _find_listed_nodes(wanted) if name not in lost_names}
-    failed_nodes = listed_nodes - present_nodes
+    lost_names = {loss.organization for loss in losses if loss.kind == "create-keys"}
+    failed_nodes = listed_nodes - {(name, node) for name, node in _find_listed_nodes(wanted) if name not in lost_names}
     if len(failed_nodes) > (len(listed_nodes) - 1) // 3:
-        return losses
-    nodes_by_name = {name: tuple(sorted(node for owner, node in listed_nodes if owner == name)) for name in lost_names}
-    joining_count = sum(map(len, nodes_by_name.values()))
+        return list(losses)
+    joining_count = sum(name in lost_names for name, _ in listed_nodes)
     spare = max((len(listed_nodes) + joining_count - 1) // 3 - len(failed_nodes), 0)
-    return tuple(
-        ListedOrganization(**asdict(loss), nodes=nodes_by_name[loss.name], spare=spare)
-        if not loss.secret
-        and nodes_by_name[loss.name]
-        and not loss.in_vault
-        and loss.name != founder(past.founding).name
-        else loss
-        for loss in losses
-    )
+    changes = []
+    for loss in losses:
+        own_nodes = ", ".join(sorted(node for name, node in listed_nodes if name == loss.organization))
+        words = {**loss.words, "nodes": own_nodes, "spare": f"{spare or 'no'} other node{'s' if spare > 1 else ''}"}
+        can_rejoin = own_nodes and not loss.is_in_vault and loss.organization != founder(past.founding).name
+        changes.append(
+            replace(loss, is_listed=True, words=words) if loss.kind == "create-keys" and can_rejoin else loss
+        )
+    return changes
 
 
 def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
@@ -143,32 +141,37 @@ def _are_records_restored(run: Run) -> bool:
 
 async def _examine_organization(
     run: Run, past: Past, organization: Organization, steps: Sequence[Step], *, is_complete: bool
-) -> tuple[LostOrganization, ...]:
+) -> tuple[IrreversibleChange, ...]:
     """Return what the organization has lost. `is_complete`: the last deployment has ended, so all its nodes had keys."""
     access, namespace = run.clusters[organization.cluster], namespace_of(run.network, organization)
     record = platform(run.network.platform.type)
     rules = record.change_rules()
     in_vault = run.network.vault is not None
     is_listed = any(name == organization.name for name, _ in _find_listed_nodes(past.applied))
-    lost = LostOrganization(
-        name=organization.name,
-        cluster=organization.cluster,
-        context=access.context,
-        namespace=namespace,
-        missing="its releases and keys are",
-        permission=GENESIS
-        if (is_listed or is_in_genesis(past, organization.name)) and not in_vault
-        else organization.name,
-        is_bound=bool(rules and rules.bound(past, organization.name)),
-        in_vault=in_vault,
-    )
-    if not await has_keys(access, namespace, organization.name, steps):
-        if record.keeps_names and lost.permission != GENESIS and _has_same_subject(past, organization):
-            return (UnnamedOrganization(**asdict(lost)),)
-        return (lost,)
-    if organization.name == founder(past.founding).name and not await _has_genesis(run, past):
-        permission = organization.name if in_vault else GENESIS
-        return (replace(lost, missing="the genesis is", permission=permission),)
+    name, is_founder = organization.name, organization.name == founder(past.founding).name
+    permission = GENESIS if (is_listed or is_in_genesis(past, name)) and not in_vault else name
+    is_name_taken = record.keeps_names and _has_same_subject(past, organization)
+
+    def describe(subject: str, lack: str, permission: str) -> IrreversibleChange:
+        return IrreversibleChange(
+            kind="create-keys",
+            subject=subject,
+            cluster=organization.cluster,
+            namespace=namespace,
+            organization=name,
+            consents=frozenset({permission}),
+            permission=permission,
+            is_in_ledger=bool(rules and rules.bound(past, name)),
+            is_in_vault=in_vault,
+            words={"network": run.network.name, "context": quoted(access.context), "lack": lack},
+        )
+
+    if not await has_keys(access, namespace, name, steps):
+        lost = describe(_EVERYTHING, f"contains nothing that belongs to {name}", permission)
+        is_refused = is_name_taken and permission != GENESIS
+        return (replace(lost, is_name_taken=True, consents=frozenset()) if is_refused else lost,)
+    if is_founder and not await _has_genesis(run, past):
+        return (describe("the genesis is", "lacks its genesis", name if in_vault else GENESIS),)
     if in_vault or organization.state != "new":  # others may have keys with names of their own
         return ()
     replaceable_releases = {
@@ -177,32 +180,31 @@ async def _examine_organization(
         for release in releases(network, organization)
         if release.role in _REPLACEABLE and not record.members_in_genesis
     }
-    lost_keys: list[LostOrganization] = []
-    for key in await _find_lost_keys(access, namespace, organization.name, steps, record, is_complete=is_complete):
+    lost_keys = []
+    for key in await _find_lost_keys(access, namespace, name, steps, record, is_complete=is_complete):
         if key.is_installed and await recover_deleted_secrets.find(access, key.secret) is not None:
             continue  # the deployment creates it again
-        if is_listed and not key.is_installed:
-            return (replace(lost, missing=f"Secret {key.secret.ref.name} is"),)  # nobody accepts new keys
-        anew = key.release if key.release in replaceable_releases or not key.is_installed else lost.permission
         secret = key.secret.ref.name
-        may_begin_anew = anew == GENESIS or not lost.is_bound  # no new ledger contains old certificates
-        if anew == lost.permission and anew in run.options.allow_destructive and may_begin_anew:
-            return (replace(lost, missing=f"Secret {secret} is"),)  # all that depends on it is created anew
+        lost = describe(f"Secret {secret} is", f"lacks Secret {secret}", permission)
+        anew = key.release if key.release in replaceable_releases or not key.is_installed else permission
+        may_begin_anew = anew == GENESIS or not lost.is_in_ledger  # no new ledger contains old certificates
+        if is_listed and not key.is_installed:
+            return (lost,)  # nobody accepts new keys
+        if anew == permission and anew in run.options.allow_destructive and may_begin_anew:
+            return (lost,)  # all that depends on it is created anew
+        effect = f"recreates {anew} with new keys and empty volumes" if key.is_installed else f"gives {anew} new keys"
+        is_rebuilt = key.is_installed and anew == key.release
         lost_keys.append(
-            LostKeys(
-                name=lost.name,
-                cluster=lost.cluster,
-                context=lost.context,
-                namespace=namespace,
-                missing=f"Secret {secret} is",
-                permission=secret,
-                secret=secret,
-                is_bound=lost.is_bound,
-                release=key.release,
-                anew=anew,
-                is_installed=key.is_installed,
-                is_name_taken=record.keeps_names and _has_same_subject(past, organization),
-                is_listed=is_listed and organization.name != founder(past.founding).name,
+            replace(
+                lost,
+                kind="replace-key",
+                steps=(release_id(organization.cluster, namespace, key.release),) if is_rebuilt else (),
+                consents=frozenset({secret, anew}),
+                permission=anew,
+                is_in_ledger=lost.is_in_ledger and anew == name,
+                is_name_taken=is_name_taken,
+                is_listed=is_listed and not is_founder,
+                words={**lost.words, "secret": secret, "release": key.release, "effect": effect},
             )
         )
     return tuple(lost_keys)
@@ -322,7 +324,7 @@ async def is_deployed(run: Run, steps: Iterable[Step]) -> bool:
 
 
 async def find_unrecorded(run: Run) -> frozenset[str]:
-    """Return the organizations without releases and keys on which deployed releases of others depend. Raises BevelError.
+    """Return the organizations without releases and keys that have volumes, or on which deployed releases of others depend. Raises BevelError.
 
     For a network without records: they were lost, or the preset has them since the records were lost.
     """
@@ -331,10 +333,31 @@ async def find_unrecorded(run: Run) -> frozenset[str]:
         has_keys(run.clusters[each.cluster], namespace_of(run.network, each), each.name, run.plan.steps) for each in own
     )
     absent = [each.name for each, is_present in zip(own, presence, strict=True) if not is_present]
-    if len(absent) == len(run.network.organizations):  # a new network
-        return frozenset()
+    marked = frozenset([each.name for each in own if each.name in absent and await _has_marked_claims(run, each)])
+    if len(absent) == len(run.network.organizations):  # a new network, unless volumes are left
+        return marked
     are_needed = await gather_all(_is_needed(run, name) for name in absent)
-    return frozenset(name for name, is_needed in zip(absent, are_needed, strict=True) if is_needed)
+    return marked | {name for name, is_needed in zip(absent, are_needed, strict=True) if is_needed}
+
+
+async def _has_marked_claims(run: Run, organization: Organization) -> bool:
+    """Whether the namespace has volumes that were written with keys of the organization. Raises BevelError."""
+    client = run.clusters[organization.cluster].client
+    try:
+        claims = await client.list("v1", "PersistentVolumeClaim", namespace_of(run.network, organization))
+        marked = {
+            ref_of(c) for c in claims if not is_being_deleted(c) and fingerprints.read_mark(c)[0] == run.network.name
+        }
+        for step in run.plan.steps if marked else ():
+            if (
+                isinstance(step, ReleaseStep)
+                and step.organization == organization.name
+                and marked.intersection(await claims_of(client, step))
+            ):
+                return True
+    except ApiError as error:
+        raise cluster_error(client, error) from None
+    return False
 
 
 async def _is_needed(run: Run, organization: str) -> bool:
@@ -358,14 +381,3 @@ async def _is_needed(run: Run, organization: str) -> bool:
         if any(record.status == "deployed" for name in names for record in records.get(name, ())):
             return True
     return False
-
-
-def find_refused(run: Run) -> list[LostOrganization]:
-    """Return the lost organizations and keys without which the user has not allowed this deployment."""
-    allowed = run.options.allow_destructive
-    begins_new_ledger = GENESIS in allowed and any(change.kind == "found" for change in run.history.consequences)
-    return [
-        loss
-        for loss in run.history.lost_organizations
-        if is_refused(loss, allowed, begins_new_ledger=begins_new_ledger)
-    ]

@@ -7,17 +7,20 @@ from dataclasses import replace
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.labels import is_ours
 from bevel_tui.clusters.state import fingerprints, recorded_state
 from bevel_tui.clusters.state.removal_order import cluster_of
+from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.losses.lost_organization_keys import has_keys
+from bevel_tui.deploy.losses.network_state import list_own_organizations
 from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.network.model import Organization
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
-from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_name
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
 async def read_before_changes(run: Run, *, is_changing: bool) -> None:
@@ -29,7 +32,7 @@ async def read_before_changes(run: Run, *, is_changing: bool) -> None:
         await _read_created(run)
     await _read_fingerprints(run)
     changing_names = {step.organization for step in run.history.removals.early}
-    changing_names |= {lost.name for lost in run.history.lost_organizations}
+    changing_names |= {loss.organization for loss in run.history.losses}
     run.history.fingerprints = {
         name: keys for name, keys in run.history.fingerprints.items() if name not in changing_names
     }
@@ -46,17 +49,46 @@ async def write_after_changes(run: Run, *, is_complete: bool) -> None:
         await _read_created(run)
         if is_complete:
             await _read_fingerprints(run)
+            await gather_all(_mark_data(run, organization) for organization in list_own_organizations(run))
     if history.new_state is None or (history.new_state, history.fingerprints) == former:
         return
     # A run that changes the founding record holds all Leases, so any one of them excludes it.
     names = {cluster_of(step) for step in run.plan.steps} & set(run.clusters if is_complete else run.leases)
-    document = recorded_state.document(history.new_state, run.plan.network_name, history.fingerprints)
+    document = recorded_state.document(
+        history.new_state, run.plan.network_name, history.fingerprints, history.cluster_uids
+    )
     with contextlib.suppress(ApiError, BevelError):
         await gather_all(recorded_state.write_config_map(run.clusters[name].client, document) for name in names)
 
 
-def _list_own_organizations(run: Run) -> list[Organization]:
-    return [each for each in run.network.organizations if each.managed and each.cluster in run.clusters]
+async def _mark_data(run: Run, organization: Organization) -> None:
+    """Annotate an organization's keys and claims, and its namespace if bevel-tui created it. No pod restarts for this."""
+    fingerprint = run.history.fingerprints.get(organization.name)
+    if not fingerprint:
+        return
+    client, name = run.clusters[organization.cluster].client, namespace_of(run.network, organization)
+    steps = [
+        step for step in run.plan.steps if isinstance(step, ReleaseStep) and step.organization == organization.name
+    ]
+    own_claims = {claim for step in steps for claim in await claims_of(client, step)}
+    own_claims |= {item.ref for step in steps for item in step.expects}
+    claims = await client.list("v1", "PersistentVolumeClaim", name)
+    marks = [(claim, fingerprint) for claim in claims if ref_of(claim) in own_claims]
+    namespace = await client.get(ObjectRef("v1", "Namespace", name))
+    if namespace is not None and is_ours(namespace, run.network.name) and not _shares_namespace(run, organization):
+        marks.append((namespace, fingerprint))
+    for secret in await client.list("v1", "Secret", name, fields=WITHOUT_HELM_RECORDS):
+        prefix = f"Secret/{get_name(secret)}/"
+        marks.append((secret, {entry: digest for entry, digest in fingerprint.items() if entry.startswith(prefix)}))
+    for obj, keys in marks:
+        if keys and fingerprints.read_mark(obj) != (run.network.name, keys):
+            annotations = {fingerprints.ANNOTATION: fingerprints.format_mark(run.network.name, keys)}
+            await client.patch(ref_of(obj), {"metadata": {"annotations": annotations}})
+
+
+def _shares_namespace(run: Run, organization: Organization) -> bool:
+    places = [(each.cluster, namespace_of(run.network, each)) for each in run.network.organizations]
+    return places.count((organization.cluster, namespace_of(run.network, organization))) > 1
 
 
 async def _read_created(run: Run) -> None:
@@ -65,7 +97,7 @@ async def _read_created(run: Run) -> None:
     if past is None:
         return
     created = past.created or frozenset()
-    unknown = [organization for organization in _list_own_organizations(run) if organization.name not in created]
+    unknown = [organization for organization in list_own_organizations(run) if organization.name not in created]
     if unknown and await recorded_state.has_genesis(past.founding, run.clusters):
         presence = await gather_all(
             has_keys(run.clusters[each.cluster], namespace_of(run.network, each), each.name, run.plan.steps)
@@ -81,7 +113,7 @@ async def _read_fingerprints(run: Run) -> None:
     if past is None:
         return
     created = past.created or frozenset()
-    own = [organization for organization in _list_own_organizations(run) if organization.name in created]
+    own = [organization for organization in list_own_organizations(run) if organization.name in created]
     taken = await gather_all(_take_fingerprint(run, organization) for organization in own)
     known = recorded_state.recall_fingerprints(run.history.config_maps)
     known |= {organization.name: keys for organization, keys in zip(own, taken, strict=True)}

@@ -8,7 +8,8 @@ Ledger data (volumes, key Secrets, genesis, namespaces) stays unless `purge_data
 removed without their pre-delete hooks: in Bevel's charts these delete keys, sometimes also those of other releases.
 With `purge_data` the hooks run, because they also clean up Vault.
 
-`loss_gate` decides what else stays: the data of another network, and shared parts that others still need.
+`loss_gate` decides what else stays: the data of another network, and shared parts that others still need. `Removal`
+does only what the gate's permit allows.
 """
 
 from __future__ import annotations
@@ -19,8 +20,7 @@ from collections.abc import Iterable, Mapping
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME, NETWORK, is_ours
+from bevel_tui.clusters.labels import HOME, MANAGED_BY, US, is_ours
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
@@ -39,11 +39,12 @@ from bevel_tui.deploy.losses import irreversible_changes
 from bevel_tui.deploy.remove import left_after_destroy
 from bevel_tui.deploy.replan import make_final_plan
 from bevel_tui.deploy.run.network_leases import hold_leases
-from bevel_tui.deploy.run.network_records import refuse_changed_records
+from bevel_tui.deploy.run.network_records import records_id, refuse_changed_records
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.helm.driver import HelmDriver, Operation, Outcome
 from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.steps import DnsStep, KeysStep, NamespaceStep, ObjectRef, ReleaseStep, Step
@@ -66,12 +67,13 @@ async def destroy_body(run: Run) -> bool:
     order = removal_order(steps)
     purge = run.options.purge_data
     present = [step for step in order if await is_present(run, step, installed_releases, purge=purge)]
-    verdicts = loss_gate.judge(await irreversible_changes.list_for_removal(run, steps, present))
-    kept_ids = loss_gate.list_kept_steps(verdicts, "remove-shared")
+    verdicts = loss_gate.judge(await irreversible_changes.list_for_removal(run, steps, order, present))
+    kept_ids, shared_ids = loss_gate.list_kept_steps(verdicts), loss_gate.list_kept_steps(verdicts, ["share"])
+    present = [step for step in present if step.id not in shared_ids]
     inventories = [
         name
         for name, access in run.clusters.items()
-        if irreversible_changes.records_id(name) not in kept_ids and await _has_network_records(access, run)
+        if records_id(name) not in kept_ids and await _has_network_records(access, run)
     ]
     staying_notices = [
         *await _describe_staying_releases(run, order, installed_releases),
@@ -89,15 +91,14 @@ async def destroy_body(run: Run) -> bool:
     changing = {cluster_of(step) for step in present} | set(inventories)
     async with hold_leases(run, run.clusters, changing):
         await refuse_changed_records(run, changing)
-        late_verdicts = loss_gate.judge(await irreversible_changes.list_for_removal(run, steps, present))
-        for text in loss_gate.describe_kept(verdict for verdict in late_verdicts if verdict not in verdicts):
+        changes = await irreversible_changes.list_for_removal(run, steps, order, present)
+        run.history.verdicts, run.history.permit = loss_gate.judge(changes), loss_gate.issue_permit(changes)
+        for text in loss_gate.describe_kept(verdict for verdict in run.history.verdicts if verdict not in verdicts):
             run.emit(Notice(level="warning", text=text))
-        kept_ids |= loss_gate.list_kept_steps(late_verdicts, "remove-shared")
-        spared_ids = loss_gate.list_kept_steps((*verdicts, *late_verdicts), "delete-data")
-        removal = Removal(run, driver, installed_releases, purge=purge, spared=spared_ids, needed=kept_ids)
-        await removal.carry_out(order, removal_needs(steps))
+        kept_ids = loss_gate.list_kept_steps(run.history.verdicts)
+        await Removal(run, driver, installed_releases, run.history.permit).carry_out(order, removal_needs(steps))
         if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
-            emptied = [name for name in inventories if irreversible_changes.records_id(name) not in kept_ids]
+            emptied = [name for name in inventories if records_id(name) not in kept_ids]
             await gather_all(_delete_network_records(run, run.clusters[name]) for name in emptied)
             await left_after_destroy.report(run, steps, kept_ids)
     return True
@@ -113,6 +114,7 @@ async def _prepare_removal(run: Run) -> Found:
     """Connect, and read the installed releases. Raises BevelError."""
     await run.open({cluster_of(step) for step in removal_order(run.plan.steps)})
     await make_final_plan(run)
+    loss_gate.enforce(loss_gate.judge(run.history.renamed_clusters))
     order = removal_order(_all_steps(run))
     for step in order:
         run.progress.steps.setdefault(step.id, step)
@@ -187,8 +189,6 @@ async def is_present(run: Run, step: Step, found: Found, *, purge: bool) -> bool
     """Whether objects of this step exist that can be removed. Raises BevelError."""
     if cluster_of(step) not in run.clusters:
         return False
-    if run.shared.used_by(step):
-        return False
     access = run.clusters[cluster_of(step)]
     try:
         if isinstance(step, ReleaseStep):
@@ -223,30 +223,34 @@ async def _has_network_records(access: Access, run: Run) -> bool:
 
 async def _delete_network_records(run: Run, access: Access) -> None:
     try:
-        await inventory.remove(access.client, run.plan.network_name)
-        if not run.options.purge_data:
-            return
-        await recorded_state.forget(access.client, run.plan.network_name)
-        await received_bundles.forget(access.client, run.plan.network_name)
-        await forget_home(access.client)
+        await delete_records(access, run.plan.network_name, run.history.permit)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
 
 
-async def forget_home(client: Cluster) -> None:
-    """Delete bevel-tui's namespace if bevel-tui created it and it contains no other network. Raises ApiError."""
-    home = await client.get(ObjectRef("v1", "Namespace", HOME))
-    other_networks = await client.list("v1", "ConfigMap", HOME, labels=NETWORK)
-    if home is not None and is_ours(home) and not other_networks:
-        await client.delete(ObjectRef("v1", "Namespace", HOME))
+async def delete_records(access: Access, network: str, permit: Permit) -> None:
+    """Delete the inventory. With a permit, also delete the other records, and bevel-tui's namespace if it has none left.
+
+    Raises ApiError.
+    """
+    client = access.client
+    await inventory.remove(client, network)
+    if not permit.allows("delete", records_id(access.name)):
+        return
+    with permit.use(records_id(access.name), access.context, HOME):
+        await recorded_state.forget(client, network)
+        await received_bundles.forget(client, network)
+        home = await client.get(ObjectRef("v1", "Namespace", HOME))
+        other_records = await client.list("v1", "ConfigMap", HOME, labels=f"{MANAGED_BY}={US}")
+        if home is not None and is_ours(home) and not other_records:
+            await client.delete(ObjectRef("v1", "Namespace", HOME))
 
 
 class Removal:
     """Performs removals.
 
-    `purge` also deletes ledger data. `kept` are objects that other steps need, by cluster. `spared` are releases whose
-    data is kept even with `purge`. `needed` are steps that stay for others. `cancel`
-    stops the removal (default: the stop requests of the run).
+    `permit` says which steps are removed, and which of them lose their data. `kept` are objects that other steps need, by
+    cluster. `cancel` stops the removal (default: the stop requests of the run).
     """
 
     def __init__(
@@ -254,20 +258,16 @@ class Removal:
         run: Run,
         driver: HelmDriver,
         found: Found,
+        permit: Permit,
         *,
-        purge: bool,
         kept: frozenset[tuple[str, ObjectRef]] = frozenset(),
-        spared: frozenset[str] = frozenset(),
-        needed: frozenset[str] = frozenset(),
         cancel: Cancellation | None = None,
     ) -> None:
         self.run = run
         self.driver = driver
         self.found = found
-        self.purge = purge
+        self.permit = permit
         self.kept = kept
-        self.spared = spared
-        self.needed = needed
         self.cancel = cancel or run.cancel
         #: (cluster, namespace) of releases that other programs apply
         self._staying: set[tuple[str, str]] = set()
@@ -292,14 +292,15 @@ class Removal:
 
     async def _remove_step(self, task: Task, hold: Hold) -> Result:
         step = self.run.progress.steps[task.id]
-        user = self.run.shared.used_by(step)
-        if user:
-            return Result("unchanged", f"stays: network {user} uses it")
-        if step.id in self.needed:
-            return Result("unchanged", "stays: it is still needed")
+        if not self.permit.allows("uninstall", step.id):
+            shares = (v for v in self.run.history.verdicts if v.row.outcome == "share" and step.id in v.change.steps)
+            return Result("unchanged", f"stays: {next((verdict.reason for verdict in shares), 'it is still needed')}")
         access = self.run.clusters[cluster_of(step)]
         try:
-            return await retry_after_outage(self.run, step, self.cancel, lambda _: self._remove_by_kind(step, access))
+            with self.permit.use(step.id, access.context, (step_object(step) or step).namespace):
+                return await retry_after_outage(
+                    self.run, step, self.cancel, lambda _: self._remove_by_kind(step, access)
+                )
         except ApiError as error:
             if error.status == 401:
                 self.run.progress.codes.add(Code.ACCESS_DENIED)
@@ -323,7 +324,7 @@ class Removal:
             if applied is not None:
                 return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
             return Result("unchanged", "stays: bevel-tui did not create it")
-        purge = self.purge and step.id not in self.spared
+        purge = self.permit.allows("delete", step.id)
         has_changed = False
         if records:
             await aggregated_roles.remove(access.client, step)
@@ -401,7 +402,7 @@ class Removal:
 
     async def _delete_object(self, step: Step, access: Access) -> Result:
         ref = step_object(step)
-        if isinstance(step, KeysStep) and (not self.purge or step.id in self.spared):
+        if not self.permit.allows("delete", step.id):
             return Result("unchanged")  # the remaining ledger data needs these keys
         existing_object = await access.client.get(ref) if ref is not None else None
         if ref is None or existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
@@ -410,11 +411,11 @@ class Removal:
         return Result("ok")
 
     async def _delete_namespace(self, step: NamespaceStep, access: Access) -> Result:
-        """Delete the namespace and wait until it is gone, if `purge_data` is set and bevel-tui created it."""
+        """Delete the namespace and wait until it is gone, if the permit allows it and bevel-tui created it."""
         if (step.cluster, str(step.namespace)) in self._staying:
             return Result("unchanged", "stays: it contains releases installed by another program")
         ref = ObjectRef("v1", "Namespace", str(step.namespace))
-        existing_namespace = await access.client.get(ref) if self.purge else None
+        existing_namespace = await access.client.get(ref) if self.permit.allows("delete", step.id) else None
         if existing_namespace is None or not is_ours(existing_namespace, self.run.plan.network_name):
             return Result("unchanged")
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))

@@ -8,16 +8,19 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.volume_claims import has_existing_data
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
+from bevel_tui.records.destructive_change import OTHERS_STAY
 from bevel_tui.records.events import DATA_KEPT, Notice
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 
 
 async def report(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> None:
     """Send a notice for each kind of thing that a removal of `steps` has left. Others need the `kept` ones. Raises BevelError."""
+    if others := [organization.name for organization in run.network.organizations if not organization.managed]:
+        run.emit(Notice(text=f"Nothing of {', '.join(others)} was removed.", code=OTHERS_STAY))
     await report_ledger_data(run, steps)
     for step in steps:
         by_hand = isinstance(step, DnsStep) and step.managed and step.mode == "manual" and step.update is None
-        if isinstance(step, DnsStep) and by_hand and not run.shared.used_by(step) and step.id not in kept:
+        if isinstance(step, DnsStep) and by_hand and step.id not in kept:
             text = (
                 f"DNS: delete the records for {step.domain} that point to this network. "
                 "Otherwise, the next owner of the address could receive their traffic."

@@ -13,15 +13,18 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.state.removal_order import removal_needs, removal_order
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX
-from bevel_tui.deploy.remove.destroy import Removal, forget_home, found_releases
+from bevel_tui.deploy.losses import irreversible_changes
+from bevel_tui.deploy.remove.destroy import Removal, delete_records, found_releases
 from bevel_tui.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, RollbackStarted
 
@@ -51,14 +54,18 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
     forwarding = asyncio.create_task(_forward_abort(run.cancel, cancel))
     try:
         installed_releases = await found_releases(run, order)
-        spared = frozenset(PREFIX + name for name in ctx.effects.inherited)
-        removal = Removal(run, ctx.tools.driver, installed_releases, purge=True, spared=spared, cancel=cancel)
+        inherited = {PREFIX + name for name in ctx.effects.inherited}
+        changes = await irreversible_changes.list_for_rollback(run, renamed, inherited)
+        for text in loss_gate.describe_kept(loss_gate.judge(changes)):
+            run.emit(Notice(level="warning", text=text))
+        permit = loss_gate.issue_permit(changes)
+        removal = Removal(run, ctx.tools.driver, installed_releases, permit, cancel=cancel)
         await removal.carry_out(renamed, renamed_needs)
     finally:
         forwarding.cancel()
         await asyncio.gather(forwarding, return_exceptions=True)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
-        await gather_all(_restore_inventory(ctx, name, data) for name, data in before.items())
+        await gather_all(_restore_inventory(ctx, name, data, permit) for name, data in before.items())
 
 
 async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None:
@@ -67,13 +74,11 @@ async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None
     cancel.request()
 
 
-async def _restore_inventory(ctx: RunContext, cluster: str, data: Mapping[str, str] | None) -> None:
+async def _restore_inventory(ctx: RunContext, cluster: str, data: Mapping[str, str] | None, permit: Permit) -> None:
     """Restore the previous inventory, or delete it if there was none."""
     client, network = ctx.clusters[cluster].client, ctx.plan.network_name
     with contextlib.suppress(ApiError, BevelError):
         if data is not None:
             await inventory.write(client, {**inventory.document(network, "", "", cluster), "data": dict(data)})
             return
-        await inventory.remove(client, network)
-        await recorded_state.forget(client, network)
-        await forget_home(client)
+        await delete_records(ctx.clusters[cluster], network, permit)

@@ -8,12 +8,18 @@ from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.state import cluster_identities, inventory, recorded_state
 from bevel_tui.clusters.state.removal_order import cluster_of
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.errors import BevelError, Code
+
+
+def records_id(cluster: str) -> str:
+    """Return the id under which the network's records in a cluster stand among the steps of an irreversible change."""
+    return f"{cluster}/records"
 
 
 async def find_outdated_records(run: Run, ctx: RunContext) -> dict[str, list[dict[str, Any]]]:
@@ -26,7 +32,7 @@ async def find_outdated_records(run: Run, ctx: RunContext) -> dict[str, list[dic
 
     name, history = run.plan.network_name, run.history
     used_names = {cluster.name for cluster in run.network.clusters}
-    recorded_uids = cluster_identities.recorded_uids(stored.inventory for stored in history.config_maps.values())
+    recorded_uids = recorded_state.recall_uids(history.config_maps)
     history.cluster_uids = {cluster: uid for cluster, uid in recorded_uids.items() if cluster in used_names}
     history.cluster_uids |= await cluster_identities.read_uids(ctx.clusters)
     records_by_cluster: dict[str, list[dict[str, Any]]] = {}
@@ -37,7 +43,7 @@ async def find_outdated_records(run: Run, ctx: RunContext) -> dict[str, list[dic
         new_records = {inventory.ref(name): new_inventory}
         if history.new_state is not None:
             new_records[recorded_state.ref(name)] = recorded_state.document(
-                history.new_state, name, history.fingerprints
+                history.new_state, name, history.fingerprints, history.cluster_uids
             )
         for ref, new_record in new_records.items():
             try:
@@ -104,7 +110,8 @@ async def write_final_inventory(run: Run, access: Access) -> None:
     try:
         if all(cluster_of(step) != access.name for step in run.plan.steps):
             await inventory.remove(access.client, name)
-            await recorded_state.forget(access.client, name)
+            with run.history.permit.use(records_id(access.name), access.context, HOME):
+                await recorded_state.forget(access.client, name)
             return
         await inventory.write(access.client, _make_inventory(run, access.name))
     except ApiError as error:

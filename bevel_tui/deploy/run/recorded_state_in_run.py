@@ -6,10 +6,12 @@ from dataclasses import dataclass, field
 
 from bevel_tui.clusters.state.fingerprints import Fingerprint
 from bevel_tui.clusters.state.recorded_state import StoredHistory
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.decide.loss_gate import Verdict
 from bevel_tui.deploy.decide.obsolete_releases import RemovalSteps
+from bevel_tui.kube.permit import Permit
 from bevel_tui.network.history import Past
-from bevel_tui.records.destructive_change import Consequence, LostOrganization
+from bevel_tui.records.destructive_change import Consequence
 from bevel_tui.records.steps import Step
 
 
@@ -21,10 +23,10 @@ class RunHistory:
     - `former_state`, `new_state`: the recorded state of the network before this run, and the one that it plans with
     - `former_steps`, `removals`: the steps of the previous plan, and those of them to be removed
     - `consequences`: changes of the preset that destroy data or that the ledger does not support
-    - `lost_organization_keys`: organizations whose keys are lost, according to the recorded state
+    - `losses`, `renamed_clusters`: keys that are missing according to the recorded state, and clusters with new names
     - `cluster_uids`: the identity of each cluster, for the inventories that this run writes
     - `fingerprints`: the fingerprint of each organization, for the founding records that this run writes
-    - `verdicts`: the irreversible changes that the gate refuses or leaves out
+    - `verdicts`, `permit`: the irreversible changes that the gate refuses or leaves out, and those that it allows
     - `was_deployed`: whether all ledger releases of the recorded state were deployed before this run
     """
 
@@ -34,8 +36,10 @@ class RunHistory:
     former_steps: tuple[Step, ...] = ()
     removals: RemovalSteps = field(default_factory=RemovalSteps)
     consequences: tuple[Consequence, ...] = ()
-    lost_organizations: tuple[LostOrganization, ...] = ()
+    losses: tuple[IrreversibleChange, ...] = ()
+    renamed_clusters: tuple[IrreversibleChange, ...] = ()
     cluster_uids: dict[str, str] = field(default_factory=dict)
     fingerprints: dict[str, Fingerprint] = field(default_factory=dict)
     verdicts: tuple[Verdict, ...] = ()
+    permit: Permit = field(default_factory=Permit)
     was_deployed: bool = False

@@ -20,6 +20,7 @@ from bevel_tui.diagnosis.rules.not_yet_created import (
     lost_organizations,
     with_keys,
 )
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, find_condition, get_name, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedStep, ReleaseState, Snapshot
@@ -98,11 +99,14 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     """Report HELM-MISSING if releases of a plan are missing and no deployment is running: an error for each organization
     that has lost its keys, too, and a warning once per cluster for the others."""
     for network in snapshot.networks:
+        refusals = _list_refusals(snapshot, network)
+        yield from (_refusal_finding(snapshot, network, refusal) for refusal in refusals)
+        refused = {refusal.facts.get("organization", "") for refusal in refusals}
         if at_work(snapshot, network.name) or not (
             has_releases(snapshot, network) or has_inventory(snapshot, network.name)
         ):
             continue
-        lost = lost_organizations(snapshot, network)
+        lost = lost_organizations(snapshot, network) | refused
         stopped = frozenset(filter(partial(_has_no_release, snapshot, network), with_keys(snapshot, network.name)))
         for cluster in snapshot.clusters:
             if cluster.access.state != "ok" or not cluster.knows("Secret"):
@@ -111,7 +115,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
             installed_releases = {(r.namespace, r.name) for r in cluster.releases}
             missing = [s for s in planned if (s.namespace, s.release) not in installed_releases]
             lost_here = [str(each) for each in dict.fromkeys(s.organization for s in missing) if each in lost]
-            for organization in lost_here:
+            for organization in (name for name in lost_here if name not in refused):
                 yield _lost_organization_finding(cluster, [s for s in missing if s.organization == organization])
             missing = [s for s in missing if s.organization not in lost and not _has_workload(cluster, s)]
             if not missing:
@@ -147,6 +151,39 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
                 if stopped & {s.organization for s in missing} or not has_releases(snapshot, network)
                 else None,
             )
+
+
+def _list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
+    """The reasons why a deployment of the network would be refused. Snapshots of the dashboard have none."""
+    results = (result for result in snapshot.checks if result.id == "ledger-organizations")
+    return [result for result in results if result.facts.get("network") == network.name]
+
+
+def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
+    """Report HELM-MISSING at the first release that the refusal keeps from being installed, or else LEDGER-BLOCKED."""
+    cluster, organization = snapshot.cluster(refusal.cluster), refusal.facts.get("organization")
+    installed_releases = {(r.namespace, r.name) for r in cluster.releases} if cluster is not None else set()
+    missing = [
+        step.release
+        for step in network.steps
+        if step.release
+        and step.organization == organization
+        and (step.namespace, step.release) not in installed_releases
+    ]
+    code, kind = ("HELM-MISSING", "Release") if missing else ("LEDGER-BLOCKED", "Organization")
+    needs_backup = refusal.code == "ledger-lost-organization"
+    return make_finding(
+        code,
+        refusal.cluster,
+        kind,
+        missing[0] if missing else organization or network.name,
+        f"{refusal.summary}. bevel-tui refuses to deploy.",
+        refusal.remedy or NO_REMEDY,
+        where=refusal.facts.get("namespace") or None,
+        command="bevel-tui restore FILE --key KEY-FILE --context CONTEXT" if needs_backup else None,
+        evidence=refusal.evidence,
+        severity="error",
+    )
 
 
 def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str) -> bool:

@@ -66,7 +66,7 @@ _ROUTES = {
 _CHANGED = frozenset({"route-class", "route-passthrough", "route-elsewhere", "route-no-upgrade"})
 #: checks whose problems other rules report with more data: access to clusters, objects, and the comparison of genesis
 #: blocks
-_ELSEWHERE = {"cluster-api", "last-run", "lb-address", "ledger-agrees", "ledger-works"}
+_ELSEWHERE = {"cluster-api", "last-run", "lb-address", "ledger-agrees", "ledger-works", "ledger-organizations"}
 #: error codes whose problems other rules find in the clusters' objects: a missing external-dns, and a shared owner id
 _SEEN_ELSEWHERE = {"external-dns-absent", "external-dns-owner-shared"}
 #: error codes of problems that do not end when the deployment goes on

@@ -9,6 +9,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
+from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item
 from bevel_tui.clusters.state.received_bundles import read, ref
 from bevel_tui.deploy.handoff.bundle_export import make_bundle
@@ -265,8 +266,11 @@ async def test_bundles_add_to_one_another_and_the_later_one_counts(world: Any) -
     other = Item.of(GENESIS, ObjectRef("v1", "ConfigMap", "besu-genesis", "alpha"), {"content": b"another"})
     later = bundle.created.replace(year=bundle.created.year + 1)
     await taken(world, bundle)
-    await taken(world, resealed(bundle, created=later, items=(other,)))
-    assert (await taken(world, bundle)).changed == ()
+    with pytest.raises(BevelError, match="another ledger"):
+        await taken(world, resealed(bundle, created=later, items=(other,)))
+    consent = RunOptions(allow_destructive=("genesis",))
+    await taken(world, resealed(bundle, created=later, items=(other,)), options=consent)
+    assert (await taken(world, bundle, options=consent)).changed == ()
     received = await read([world.clusters["west"]], "supply")
     assert set(received.items) == {GENESIS, PEERS}
     assert received.items[GENESIS][1] == other != genesis
