@@ -13,11 +13,12 @@ from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.clusters.labels import HOME, NETWORK
 from bevel_tui.clusters.state import cluster_identities, fingerprints, inventory, recorded_state
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
-from bevel_tui.kube.client import ref_of
+from bevel_tui.kube.client import ApiError, ref_of
+from bevel_tui.network.history import of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import get_labels, get_name
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_labels, get_name
 
 
 def describe_restore(backup: Backup, context: str, subject: str, command: str = "") -> IrreversibleChange:
@@ -33,7 +34,7 @@ async def compare_records(client: Cluster, backup: Backup) -> list[IrreversibleC
     applied = await client.get(inventory.ref(backup.network))
     changes = await _compare_marks(client, backup)
     if founding is None and applied is None:
-        return changes + await _list_other_owners(client, backup)
+        return changes + await _compare_neighbours(client, backup) + await _list_other_owners(client, backup)
     recorded = fingerprints.read_recorded((founding or {}).get("data") or {}).get(backup.organization)
     if recorded:
         # the record may come from an older backup
@@ -63,6 +64,32 @@ async def _compare_marks(client: Cluster, backup: Backup) -> list[IrreversibleCh
             if fingerprints.contradicts(fingerprints.read_mark(obj)[1], backup.objects):
                 subject = f"{obj['kind']} {get_name(obj)} was used with other keys"
                 changes.append(_describe_contradiction(client, backup, subject))
+    return changes
+
+
+async def _compare_neighbours(client: Cluster, backup: Backup) -> list[IrreversibleChange]:
+    """Return a change for each other organization in the cluster whose keys are not those that the backup has recorded."""
+    saved = next(
+        (obj.get("data") or {} for obj in backup.objects if ref_of(obj) == recorded_state.ref(backup.network)), {}
+    )
+    try:
+        past = of_data(saved)
+    except (ValueError, KeyError, TypeError, AttributeError, BevelError):  # no record, or one of a newer version
+        return []
+    changes = []
+    for name, keys in fingerprints.read_recorded(saved).items():
+        neighbour = past.joined.get(name)
+        if neighbour is not None and name != backup.organization and neighbour.cluster == backup.cluster:
+            try:
+                secrets = await client.list(
+                    "v1", "Secret", namespace_of(past.founding, neighbour), fields=WITHOUT_HELM_RECORDS
+                )
+            except ApiError as error:
+                if error.status != 403:  # the namespace of another operator
+                    raise
+                continue
+            if fingerprints.contradicts(keys, secrets):
+                changes.append(_describe_contradiction(client, backup, f"the backup knows {name} with other keys"))
     return changes
 
 

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Literal, get_args
 
-from bevel_tui.records.destructive_change import CONTRACT, GENESIS
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange, Kind, StateKind
 from bevel_tui.kube.permit import Permit, Verb
+from bevel_tui.records.destructive_change import CONTRACT, GENESIS
 from bevel_tui.records.errors import BevelError, Code
 
 #: the remedy for changes that only a new network could have
