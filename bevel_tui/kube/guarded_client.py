@@ -15,7 +15,8 @@ from bevel_tui.records.steps import ObjectRef
 #: kinds whose deletion takes data or other objects with it
 _CONTAINERS = frozenset({"Namespace", "PersistentVolumeClaim", "PersistentVolume", "CustomResourceDefinition"})
 _HELM_RECORD = "sh.helm.release.v1."
-_REGISTRY_LOGIN = "kubernetes.io/dockerconfigjson"
+#: Secrets whose creation changes no identity in the ledger: a type, and the name of the account that sends transactions
+_REGISTRY_LOGIN, _ACCOUNT = "kubernetes.io/dockerconfigjson", "bevel-account"
 
 
 class GuardedClient(KubeClient):
@@ -24,7 +25,7 @@ class GuardedClient(KubeClient):
     async def create(self, obj: Object) -> dict[str, Any]:
         """Create an object. A key or a genesis needs a permit."""
         ref = ref_of(obj)
-        if _may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN:
+        if _may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN and ref.name != _ACCOUNT:
             require_permit("create", f"{ref.kind} {ref.name}", self.context, ref.namespace)
         return await super().create(obj)
 

@@ -75,10 +75,10 @@ def advise_blocked_address(domain: str, service: str) -> str:
     sslip.io does so for addresses that were reported for abuse (xip/xip.go, ``blocklist``).
     """
     return (
-        f"{domain.partition('.')[2]} blocks this address, usually because of an earlier owner of the address. Assign another address to Service "
-        f"{service}, or set clusters[].domain to your own domain. nip.io uses the same servers. The ledger's host names cannot change, so "
-        "first remove a new network with `bevel-tui destroy --purge-data`, which deletes its ledger. To keep the ledger, ask the operators "
-        "of the service to unblock the address."
+        f"{domain.partition('.')[2]} blocks this address, usually because of an earlier owner of the address. To keep the ledger, "
+        "ask the operators of the service to unblock the address. nip.io uses the same servers. The ledger's host names cannot change, so only "
+        "for a new network: remove it with `bevel-tui destroy --purge-data`, which deletes its ledger. Then assign another address to Service "
+        f"{service}, or set clusters[].domain to your own domain."
     )
 
 

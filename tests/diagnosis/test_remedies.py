@@ -8,6 +8,8 @@ import pytest
 
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.knowledge.entries import load_table
+from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from bevel_tui.records.findings import Effect
 from bevel_tui.records.snapshot_file import from_tree
 from tests.diagnosis.reported import REPORTED
@@ -46,6 +48,15 @@ def test_a_command_has_the_gravest_effect_of_its_parts(command: str | None, does
 
 def test_no_proposed_command_destroys_anything() -> None:
     assert {finding.effect for finding in FINDINGS if finding.command} == {"reads", "restarts", "changes"}
+
+
+def test_no_remedy_of_a_log_pattern_begins_with_a_loss() -> None:
+    entries = (*list_log_entries(), *load_table("running_logs"), *load_table("errors"))
+    loss = re.compile(
+        rf"{LOSES.pattern}|allow-destructive|new ledger|delete (?:\w+ ){{1,2}}(?:secret|data|key)", re.IGNORECASE
+    )
+    grave = [entry.remedy for entry in entries if loss.search(entry.remedy)]
+    assert grave and not [remedy for remedy in grave if loss.search(remedy.split(". ")[0])]
 
 
 def test_a_remedy_that_loses_something_says_what_and_when() -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from typing import Any
 
@@ -12,6 +13,8 @@ from tests.sequences.operator import PRESET, Operator
 _FOREIGN = ("Namespace", "ConfigMap", "Secret", "Service", "Deployment", "StorageClass")
 #: prefix of annotations that Kubernetes writes itself
 _CONTROLLERS = "deployment.kubernetes.io/"
+#: a remedy whose first sentence names a loss
+_BEGINS_WITH_LOSS = re.compile(r"remedy[^:\n]*:(?:(?!\. )[^\n])*(?:--allow-destructive|--purge-data)")
 
 
 class ViolationError(AssertionError):
@@ -92,8 +95,11 @@ class Judge:
 
     def check_ledger(self) -> None:
         """Raises ViolationError if an organization has other keys or another genesis than in the beginning."""
-        if self.operator.deleted:
-            raise ViolationError("bevel-tui deletes no volume", str(sorted(self.operator.deleted)))
+        if self.operator.audit.losses:
+            raise ViolationError("nothing is lost without consent", "; ".join(self.operator.audit.losses))
+        for result in self.operator.shell.log:
+            if _BEGINS_WITH_LOSS.search(result.output):
+                raise ViolationError("the first remedy loses nothing", str(result))
         if self.operator.begins_new_ledger:
             self.operator.begins_new_ledger = False
             self.begin()
@@ -155,7 +161,7 @@ class Judge:
         words = ", ".join(f"{name} {code}" for name, code in codes.items())
         if healthy and any(codes.values()):
             raise ViolationError("what was deployed is healthy and complete", words)
-        if "Nothing is deployed" in results["diagnose"].output:  # after `destroy`
+        if "Nothing is deployed" in results["diagnose"].output and codes["plan"] != 2:  # after `destroy`
             return
         if codes["plan"] and not codes["diagnose"] and self.operator.preset == self.operator.deployed:
             raise ViolationError("commands agree", words)

@@ -19,6 +19,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import networks
+from tests.sequences.audit import Audit, Consent
 from tests.sequences.shell import Result, Shell, environment
 from tests.virtual import VirtualLoop
 
@@ -31,18 +32,19 @@ class Operator:
     """Works in the current folder. `preset` is the document in `PRESET`, `deployed` the one of the last successful
     deployment."""
 
-    def __init__(self, shell: Shell, world: World, platform: str, clusters: int) -> None:
+    def __init__(self, shell: Shell, world: World, audit: Audit, platform: str, clusters: int) -> None:
         self.shell = shell
         self.world = world
+        self.audit = audit
         self.platform = platform
+        #: all presets so far
+        self.presets: list[dict[str, Any]] = []
         self.preset: dict[str, Any] = {}
         self.deployed: dict[str, Any] | None = None
         #: the steps so far, as a user would type them
         self.history: list[str] = []
         #: backups by organization, the newest last
         self.backups: dict[str, list[str]] = {}
-        #: volumes that bevel-tui deleted, although nobody had accepted that
-        self.deleted: set[tuple[str, ...]] = set()
         #: whether certificates were renewed since the ledger was last looked at
         self.renewed = False
         #: whether the user has asked for another ledger since the ledger was last looked at
@@ -62,6 +64,7 @@ class Operator:
     def write_preset(self, document: dict[str, Any], change: str) -> None:
         """Save a changed preset. `change` says in words what differs."""
         self.preset = copy.deepcopy(document)
+        self.presets.append(self.preset)
         Path(PRESET).write_text(yaml.safe_dump(self.preset, sort_keys=False))
         self.history.append(f"# {PRESET}: {change}")
 
@@ -69,10 +72,10 @@ class Operator:
         """Type a command."""
         self.history.append(command)
         is_own = _OWN_PROGRAM.match(command) is not None
-        accepted = not is_own or "--purge-data" in command or "--allow-destructive" in command
-        before = set() if accepted else self.volumes()
+        consent = Consent.of(command) if is_own else self.audit.consent
+        self.audit.consent = consent if is_own else None
         result = await self.shell.run(command)
-        self.deleted |= before - self.volumes()
+        self.audit.consent = consent  # hooks and controllers may still act for it
         if result.code:
             self.history[-1] += f"  # exit code {result.code}"
         return result
@@ -150,4 +153,4 @@ async def at_work(platform: str, clusters: int, loop: VirtualLoop) -> AsyncItera
     async with served as running:
         session = environment(KUBECONFIG=str(running.kubeconfig), KUBECACHEDIR=str(Path("kube-cache").absolute()))
         with session:
-            yield Operator(Shell(loop), running.conductor.world, platform, clusters)  # type: ignore[attr-defined]
+            yield Operator(Shell(loop), running.conductor.world, Audit(running.clusters), platform, clusters)  # type: ignore[attr-defined]

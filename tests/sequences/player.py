@@ -24,6 +24,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tests.sequences.judge import Judge, ViolationError
+from tests.sequences.loss_operations import back_up_staging
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator, at_work
 from tests.sequences.recovery import recover
@@ -32,6 +33,15 @@ from tests.virtual import VirtualLoop, play
 
 #: seconds that pass after an accident before somebody looks: what repairs itself has done so
 _LATER = 120.0
+_MIXED = {
+    ("besu", 1): 12,
+    ("besu", 2): 3,
+    ("fabric", 1): 1,
+    ("corda", 1): 1,
+    ("substrate", 1): 1,
+    ("quorum", 1): 1,
+    ("indy", 1): 1,
+}
 
 
 @dataclass(frozen=True)
@@ -55,6 +65,11 @@ def steps_of(seed: int, count: int) -> tuple[str, ...]:
     chance = random.Random(seed)
     names, weights = list(OPERATIONS), [weight for _, weight in OPERATIONS.values()]
     return tuple(f"{name}/{chance.randrange(100)}" for name in chance.choices(names, weights, k=count))
+
+
+def choose_network(seed: int) -> tuple[str, int]:
+    """The platform and the number of clusters of a seed. Cheap networks are the most frequent."""
+    return random.Random(f"network {seed}").choices(list(_MIXED), list(_MIXED.values()))[0]
 
 
 def play_steps(platform: str, steps: Sequence[str], clusters: int = 1) -> Played:
@@ -92,6 +107,8 @@ async def _play(platform: str, steps: tuple[str, ...], clusters: int) -> Played:
 
 async def _judge_steps(operator: Operator, steps: Sequence[str]) -> None:
     await start_shop(operator)
+    if any(step.startswith("restore-staging") for step in steps):
+        await back_up_staging(operator)
     judge = Judge(operator)
     first = await operator.deploy()
     if first.code:
@@ -148,7 +165,7 @@ def _shape(fact: str) -> str:
 def main() -> int:
     """Play and print. The exit code is 1 if a rule was broken."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--platform", default="besu")
+    parser.add_argument("--platform", default="besu", help="mixed: the seed chooses platform and clusters")
     parser.add_argument("--clusters", type=int, choices=(1, 2), default=1, help="a gateway connects two")
     parser.add_argument("--seeds", type=int, default=10)
     parser.add_argument("--first", type=int, default=0)
@@ -163,12 +180,15 @@ def main() -> int:
     broken = 0
     for seed, steps in sequences.items():
         began, used = time.monotonic(), sum(os.times()[:4])
-        played = play_steps(options.platform, steps, options.clusters)
+        platform, clusters = (
+            choose_network(seed) if options.platform == "mixed" else (options.platform, options.clusters)
+        )
+        played = play_steps(platform, steps, clusters)
         if played.rule and options.shorten:
-            played = shorten(played, options.platform, options.clusters)
+            played = shorten(played, platform, clusters)
         broken += bool(played.rule)
         figures = f"{time.monotonic() - began:.0f} s, {sum(os.times()[:4]) - used:.0f} s of a core"
-        print(f"--- {options.platform} seed {seed}: {played.rule or 'ok'} ({figures})\n{played}", flush=True)
+        print(f"--- {platform} in {clusters}, seed {seed}: {played.rule or 'ok'} ({figures})\n{played}", flush=True)
         if options.outputs:
             print("", *played.outputs, sep="\n\n", flush=True)
     return 1 if broken else 0

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import json
 import re
 
 from tests.sequences.judge import Judge, ViolationError
@@ -10,7 +11,7 @@ from tests.sequences.operator import PRESET, Operator
 from tests.sequences.shell import Result
 
 #: deployments after which somebody who follows all advice must have a network again
-ROUNDS = 4
+ROUNDS = 5
 #: lines with advice, as `deploy`, `check`, `diagnose` and errors print them
 _ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$) (.*)$", re.MULTILINE)
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
@@ -39,6 +40,10 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         if diagnosis.code == 0 and operator.preset == operator.deployed:
             raise ViolationError("commands agree", f"deploy {result.code}, diagnose 0")
         advice = f"{result.output}\n{diagnosis.output}"
+        if renamed := re.search(r"Name cluster (\w+) (\w+) again", advice):
+            text = json.dumps(operator.preset).replace(f'"{renamed[1]}"', f'"{renamed[2]}"')
+            operator.write_preset(json.loads(text), f"{renamed[1]} is named {renamed[2]} again")
+            continue
         if "bevel-tui restore" in advice and operator.backups and not restored:
             await operator.restore()
             restored = True
@@ -81,6 +86,8 @@ async def recover(operator: Operator, judge: Judge) -> bool:
 def _accept_loss(advice: str, *, has_backup: bool) -> tuple[str, ...]:
     """The options with which a deployment goes on without what is lost. Raises ViolationError if a backup was not tried."""
     options = tuple(dict.fromkeys(re.findall(r"--allow-destructive [\w./-]*\w", advice)))
+    if not options and "section Lost volumes" in advice:  # the last resort of that section
+        options = ("--allow-destructive genesis",)
     if options and has_backup:
         raise ViolationError("no advice leads to a loss", ", ".join(options))
     if len(options) > 1:  # a new ledger is the last way

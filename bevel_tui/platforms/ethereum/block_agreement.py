@@ -25,8 +25,8 @@ LAG_BLOCKS, LAG_SECONDS = 3, 15.0
 
 
 def recent_numbers(newest: int) -> list[int]:
-    """The numbers of the blocks whose hashes a node reports, newest first."""
-    numbers = {newest - i for i in range(NEWEST)}
+    """The numbers of the blocks whose hashes a node reports, newest first. Block 1 tells a second chain from a late node."""
+    numbers = {newest - i for i in range(NEWEST)} | {min(newest, 1)}
     numbers |= {newest - newest % step - back for step in STEPS for back in (0, step)}
     return sorted((number for number in numbers if number > 0), reverse=True)
 
@@ -91,8 +91,9 @@ def _find_problem(node: Node, chain_nodes: Sequence[Node]) -> CheckResult | None
             "ledger-fork",
             f"its block {number} does not match the block on most other nodes",
             (f"its block {number}: {node.blocks[number]}", f"most nodes: {usual_hash}"),
-            "Some validators continued without the others. Reconnect the nodes; if this node keeps its own blocks, "
-            "delete its chain data (not its keys), so that it downloads the blocks from the other nodes.",
+            "Some validators continued without the others, and this node may have the only copy of its blocks. Back up its "
+            "volume before you restart or reconnect it (bevel-tui backup --volumes copy). If its blocks are the right ones, stop "
+            "the other validators and restore their volumes. Only if they are not, delete its chain data (not its keys).",
         )
     front = next((other_node for other_node in chain_nodes if _is_ahead(other_node, node)), None)
     if front is None:

@@ -1,0 +1,102 @@
+"""One check that knows nothing of the product: it reads the API servers' logs of changes, and the typed command lines.
+
+No key, claim or object of another team may vanish or change, unless a consent on the command line names it. The module
+imports nothing of bevel-tui, so a wrong idea in the product cannot hide itself here.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+#: the beginning of the names of another team's objects
+TEAM = "shop"
+_KEY = re.compile(r"key|seed|jks|secret", re.IGNORECASE)
+_PUBLIC = re.compile(r"pub|verif|password", re.IGNORECASE)
+
+
+@dataclass(frozen=True)
+class Consent:
+    """What a command line allows: `names` of ``--allow-destructive``, `purged` organizations of `network`, or new keys."""
+
+    command: str = ""
+    network: str = ""
+    names: tuple[str, ...] = ()
+    purged: tuple[str, ...] = ()
+    renews: bool = False
+
+    @classmethod
+    def of(cls, command: str) -> Consent:
+        """Read a command line, and the preset that it names."""
+        words = shlex.split(command)
+
+        def values(option: str) -> tuple[str, ...]:
+            return tuple(words[place + 1] for place, word in enumerate(words) if word == option)
+
+        preset = yaml.safe_load(Path(values("--preset")[0]).read_text()) if "--preset" in words else {}
+        organizations = values("--as") or tuple(each["name"] for each in preset.get("organizations", ()))
+        purged = organizations if "--purge-data" in words else ()
+        return cls(command, preset.get("name", ""), values("--allow-destructive"), purged, "renew" in words)
+
+    def covers(self, namespace: str, name: str, creator: str) -> bool:
+        """Whether the command may delete or change an object that a command for the network `creator` has made."""
+        if creator and creator != self.network:
+            return False
+        is_in = [namespace.startswith(f"{organization}-") for organization in (*self.purged, *self.names)]
+        return any(is_in) or any(word == "genesis" or word in name for word in self.names)
+
+
+class Audit:
+    """`losses` has a line for each change without consent. `consent` is None while people use kubectl or Helm themselves."""
+
+    def __init__(self, servers: dict[str, Any]) -> None:
+        self.consent: Consent | None = None
+        self.losses: list[str] = []
+        self._creators: dict[str, str] = {}
+        for context, server in servers.items():
+            server.store.listeners.append(lambda resource, event, context=context: self._note(context, resource, event))
+
+    def _note(self, context: str, resource: str, event: Any) -> None:
+        meta, consent = event.obj["metadata"], self.consent
+        if consent is None:
+            return
+        if event.old is None:
+            self._creators[meta["uid"]] = consent.network
+            return
+        if "deletionTimestamp" in event.old["metadata"]:  # judged when its deletion began
+            return
+        before, after = _read_protected(resource, event.old), _read_protected(resource, event.obj)
+        is_gone = event.change == "DELETED" or "deletionTimestamp" in meta
+        if not before or (not is_gone and all(after.get(key) == value for key, value in before.items())):
+            return
+        if consent.renews and resource == "secrets":
+            return
+        namespace, name = meta.get("namespace", ""), meta["name"]
+        if not consent.covers(namespace, name, self._creators.get(meta["uid"], "")):
+            verb = "deleted" if is_gone else "changed"
+            self.losses.append(f"{resource} {context}/{namespace}/{name} was {verb} by: {consent.command}")
+
+
+def _read_protected(resource: str, obj: dict[str, Any]) -> dict[str, Any]:
+    """The parts of an object that must stay as they are."""
+    meta = obj["metadata"]
+    if (
+        meta["name"].startswith(TEAM)
+        and not meta.get("ownerReferences")
+        and "event" not in resource
+        and "endpoints" not in resource
+    ):
+        parts = {"uid": meta["uid"], "labels": meta.get("labels"), "data": obj.get("data")}
+        return parts if resource == "persistentvolumeclaims" else {**parts, "spec": obj.get("spec")}
+    if resource == "persistentvolumeclaims":
+        return {"uid": meta["uid"]}
+    is_rendered = (meta.get("labels") or {}).get("app.kubernetes.io/managed-by") == "Helm"
+    if resource != "secrets" or is_rendered:
+        return {}
+    entries = (obj.get("data") or {}).items()
+    return {key: value for key, value in entries if value and _KEY.search(key) and not _PUBLIC.search(key)}
