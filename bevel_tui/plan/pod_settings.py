@@ -6,6 +6,7 @@ values and patches unless `pods` says something about its pods. So a running net
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cache, partial
@@ -155,7 +156,8 @@ def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) ->
 
 def _list_rules(network: Network, cluster: str, role: Role, has_tessera: bool) -> list[Rule]:
     """The rules for a release of a role. Empty if the planners have done all that they would do."""
-    rules = list(_build_rules(network, cluster, role, has_tessera))
+    # sorted as in Helm's records, so that the installed rules generate the installed chart again
+    rules: list[Rule] = json.loads(json.dumps(list(_build_rules(network, cluster, role, has_tessera)), sort_keys=True))
     if network.has_current_defaults:
         return rules
     clusters = tuple(one.model_copy(update={"pods": Pods()}) for one in network.clusters)

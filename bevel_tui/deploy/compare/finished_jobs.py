@@ -36,9 +36,14 @@ async def differs_only_in_job_policy(
         record = unpacked(await cluster.get(ObjectRef("v1", "Secret", installed.secret, step.namespace)) or {})
     except ValueError:
         return False
-    policy = read_policy(record.get("config") or {})
-    if policy == read_policy(step.values):
+    planned_policy, installed_policy = read_policy(step.values), read_policy(record.get("config") or {})
+    if planned_policy == installed_policy:
         return False
+    # equal entries keep their planned order, on which the text of a generated chart depends
+    policy = {
+        key: planned_policy[key] if planned_policy.get(key) == entry else entry
+        for key, entry in installed_policy.items()
+    }
     shared = {key: value for key, value in step.values.get("global", {}).items() if key != "podPolicy"}
     shared |= {"podPolicy": policy} if policy else {}
     values = {key: value for key, value in {**step.values, "global": shared}.items() if key != "global" or value}

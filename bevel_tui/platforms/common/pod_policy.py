@@ -106,9 +106,9 @@ def extend_policy(values: Mapping[str, Any], **entries: Any) -> dict[str, Any]:
     return {**values, "global": {**values.get("global", {}), "podPolicy": {**read_policy(values), **entries}}}
 
 
-def exempt_from_mirror(step: ReleaseStep, repository: str) -> ReleaseStep:
-    """Return the step for an image that bevel-tui pushes itself, so that no mirror has it. `repository` has no tag."""
-    return replace(step, values=extend_policy(step.values, keptImage=split_image(qualify_image(repository))[0]))
+def exempt_from_mirror(step: ReleaseStep, image: str) -> ReleaseStep:
+    """Return the step for an image that bevel-tui pushes itself, so that no mirror has it."""
+    return replace(step, values=extend_policy(step.values, keptImage=split_image(qualify_image(image))[0]))
 
 
 def split_image(image: str) -> tuple[str, str]:
