@@ -4,6 +4,7 @@ The planner, `helm.chart_sources` and `plan` all use this table. Sources of the 
 
 * haproxy-ingress 0.14.6 is the archive that Bevel v1.3.0 bundles (``platforms/shared/charts/haproxy-ingress``). Its
   Chart.yaml names the project of the public repository.
+* haproxy-ingress 0.16.1: tag 0.16.1 of github.com/haproxy-ingress/charts. Its HAProxy 2.8 is maintained until 2028.
 * Emissary-ingress 4.1.0: tag v4.1.0 of github.com/emissary-ingress/emissary (``charts/``, ``build-aux/charts.mk``;
   CHANGELOG 4.0: charts only in GitHub's registry, chart and app share one version). The former owner's site published
   the 3.x charts. 4.x serves the same ``getambassador.io/v3alpha1`` objects that Bevel's charts render, without a
@@ -14,7 +15,7 @@ The planner, `helm.chart_sources` and `plan` all use this table. Sources of the 
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +43,8 @@ HAPROXY = GatewayChart(
     repository="https://haproxy-ingress.github.io/charts",
     in_bevel="platforms/shared/charts/haproxy-ingress/haproxy-ingress-0.14.6.tgz",
 )
+#: for networks with the current defaults
+CURRENT_HAPROXY = replace(HAPROXY, version="0.16.1", in_bevel=None)
 EMISSARY_CRDS = GatewayChart("emissary-crds-chart", "4.1.0", "Apache-2.0", oci="oci://ghcr.io/emissary-ingress")
 EMISSARY = GatewayChart("emissary-ingress", "4.1.0", "Apache-2.0", oci="oci://ghcr.io/emissary-ingress")
 EDGE_STACK_CRDS = GatewayChart(

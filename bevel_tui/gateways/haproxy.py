@@ -1,16 +1,18 @@
 """HAProxy Ingress gateway: it forwards TLS connections by server name and routes plain HTTP by host.
 
 Fabric uses this gateway, so that every component keeps its own certificate. Chart, release, namespace and values are
-those of Bevel's role ``setup/haproxy-ingress``, so that bevel-tui and Bevel set up a cluster in the same way.
+those of Bevel's role ``setup/haproxy-ingress``, so that bevel-tui and Bevel set up a cluster in the same way. With the
+current defaults, the chart is a later one, whose controller does not run as root.
 """
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Container, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.gateways.chart_versions import HAPROXY
+from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY, GatewayChart
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
     About,
@@ -60,10 +62,14 @@ behaviours: dict[str, ChartBehaviour] = {
 }
 
 
+def _choose_chart(network: Network) -> GatewayChart:
+    return CURRENT_HAPROXY if network.has_current_defaults else HAPROXY
+
+
 def about(network: Network) -> About:
     """Describe HAProxy Ingress."""
     return About(
-        title=f"HAProxy Ingress {HAPROXY.version}",
+        title=f"HAProxy Ingress {_choose_chart(network).version}",
         what="An ingress controller that forwards TLS connections by server name, without decrypting them.",
         ports="443 (TLS passed through) and 80 (operations, plain HTTP)",
         licence=HAPROXY.licence,
@@ -92,17 +98,16 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
         id=ready_id(cluster),
         namespace=NAMESPACE,
         release=RELEASE,
-        chart=HAPROXY,
+        chart=_choose_chart(network),
         values=_build_values(network, cluster, exposed),
         needs=(namespace.id,),
     )
-    release = replace(
-        release,
-        earlier=(
+    if not network.has_current_defaults:
+        earlier = (
             _describe_earlier_form(release, {"image"}),
             _describe_earlier_form(release, {"image", "readinessProbe", "publishService", "extraArgs"}, _CORRECTION),
-        ),
-    )
+        )
+        release = replace(release, earlier=earlier)
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
     return (namespace, release, *closing_steps(network, cluster, exposed, service=SERVICE, ready=(release.id,)))
 
@@ -118,6 +123,21 @@ IMAGE_TAG = "v0.14.12"
 #: reason for the upgrade of a gateway that version 0.1.0 installed
 _CORRECTION = "users who may change an Ingress could gain the permissions of the gateway's controller"
 
+#: Passes Pod Security "restricted". The file of HAProxy has the capability, so it cannot be started without it. Without
+#: privilege escalation the process does not get it, so the pod opens the low ports for every user.
+_WITHOUT_ROOT = {
+    "legacySecurityContext": False,
+    "podSecurityContext": {
+        "runAsNonRoot": True,
+        "seccompProfile": {"type": "RuntimeDefault"},
+        "sysctls": [{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}],
+    },
+    "securityContext": {
+        "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"], "add": ["NET_BIND_SERVICE"]},
+    },
+}
+
 
 def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, Any]:
     ports = ports_of(endpoints)
@@ -126,13 +146,17 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
         "rbac": {"create": True, "security": {"enable": False}},
         "controller": {
             "kind": "DaemonSet",
-            "image": {"tag": IMAGE_TAG},
+            **(_WITHOUT_ROOT if network.has_current_defaults else {"image": {"tag": IMAGE_TAG}}),
             # without this the controller writes the nodes' addresses into every Ingress, and external-dns creates
             # records for them
             "publishService": {"enabled": True},
             # configuration snippets in annotations would give every user who may change an Ingress the controller's
             # rights
-            "extraArgs": {"disable-config-keywords": "*"},
+            "extraArgs": {
+                "disable-config-keywords": "*",
+                # 0.16 would also serve the Gateway API's objects of the cluster
+                **({"watch-gateway": "false"} if network.has_current_defaults else {}),
+            },
             "ingressClass": "haproxy",
             "ingressClassResource": {"enabled": True, "default": False},
             "readinessProbe": READINESS_PROBE,
@@ -189,29 +213,27 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
             source_ranges=service.get("loadBalancerSourceRanges", ()),
             traffic_policy=service["externalTrafficPolicy"],
         ),
-        daemon_set(NAME, namespace, add_placement(_build_pod(labels, namespace, controller), controller)),
+        daemon_set(NAME, namespace, add_placement(_build_pod(labels, step), controller)),
     ]
     return tuple(objects)
 
 
-def _build_pod(labels: dict[str, str], namespace: str, controller: dict[str, Any]) -> MutableObject:
-    return pod(
-        labels,
-        NAME,
-        [
-            {
-                **container(
-                    "haproxy-ingress",
-                    f"quay.io/jcmoraisjr/haproxy-ingress:{controller.get('image', {}).get('tag', 'v0.14.6')}",
-                    ports={"http": 80, "https": 443, "stats": 1936, "healthz": 10253},
-                ),
-                "args": [
-                    f"--configmap={namespace}/{NAME}",
-                    f"--ingress-class={controller['ingressClass']}",
-                    "--sort-backends",
-                    f"--publish-service={namespace}/{NAME}",
-                ],
-                "readinessProbe": {"httpGet": {"path": "/healthz", "port": 10253}, **controller["readinessProbe"]},
-            }
+def _build_pod(labels: dict[str, str], step: ReleaseStep) -> MutableObject:
+    controller, namespace = step.values["controller"], step.namespace
+    tag = controller.get("image", {}).get("tag", f"v{step.chart_version}")
+    ports = {"http": 80, "https": 443, "stats": 1936, "healthz": 10253}
+    server = {
+        **container("haproxy-ingress", f"quay.io/jcmoraisjr/haproxy-ingress:{tag}", ports=ports),
+        "args": [
+            f"--configmap={namespace}/{NAME}",
+            f"--ingress-class={controller['ingressClass']}",
+            "--sort-backends",
+            f"--publish-service={namespace}/{NAME}",
         ],
-    )
+        "readinessProbe": {"httpGet": {"path": "/healthz", "port": 10253}, **controller["readinessProbe"]},
+    }
+    template = pod(labels, NAME, [server])
+    if "podSecurityContext" in controller:
+        template["spec"]["securityContext"] = copy.deepcopy(controller["podSecurityContext"])
+        template["spec"]["containers"][0]["securityContext"] = copy.deepcopy(controller["securityContext"])
+    return template
