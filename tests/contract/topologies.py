@@ -449,17 +449,19 @@ MORE += tuple(
 )
 
 
-def _with_makers_images(name: str, defaults: int, **settings: str) -> Topology:
-    """A topology of `MORE` with other defaults and other settings of its platform."""
-    topology = next(topology for topology in MORE if topology.name == name)
+def _vary(name: str, defaults: int, **settings: str) -> Topology:
+    """A topology with other defaults and other settings of its platform."""
+    topology = next(topology for topology in (*TOPOLOGIES, *MORE) if topology.name == name)
     document = {**topology.document, "defaults": defaults, "platform": {**topology.document["platform"], **settings}}
     return replace(topology, name="-".join((name, str(defaults), *settings.values())), document=document)
 
 
 MORE += (
-    _with_makers_images("fabric-orderers-everywhere", 2024, version="2.5.16"),
-    _with_makers_images("fabric-two-clusters-vault", 2026, version="3.1.5", state_database="leveldb"),
-    _with_makers_images("fabric-two-two-clusters", 2026),
+    _vary("fabric-orderers-everywhere", 2024, version="2.5.16"),
+    _vary("fabric-two-clusters-vault", 2026, version="3.1.5", state_database="leveldb"),
+    _vary("fabric-two-two-clusters", 2026),
+    _vary("substrate-two-clusters", 2026),
+    _vary("indy-none", 2026),
 )
 
 

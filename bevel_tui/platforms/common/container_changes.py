@@ -20,7 +20,7 @@ from bevel_tui.platforms.common.pod_policy import POD_POLICY
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.shell import read_script
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 CONTAINER_CHANGES = "container-changes"
 NO_DOWNLOADS = "no-downloads"
@@ -35,7 +35,8 @@ PROGRAMS_FOLDER = "/usr/local/sbin"
 #: the only folder in which every user of every image can write
 TEMPORARY_FOLDER = "/tmp"  # noqa: S108 - in the container
 
-_KINDS = ("StatefulSet", "Deployment", "Job")
+_SERVERS = ("StatefulSet", "Deployment")
+_KINDS = (*_SERVERS, "Job")
 _WORKLOAD = re.compile(rf"^kind: *(?:{'|'.join(_KINDS)})\s*$", re.MULTILINE)
 _TAG = re.compile(r":[^/]*$")
 _WORKING_VOLUME = "working-folder"
@@ -116,6 +117,20 @@ def change_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange])
         values={**step.values, "global": {**step.values.get("global", {}), "containerChanges": values}},
         patches=(*step.patches[:position], CONTAINER_CHANGES, *step.patches[position:]),
     )
+
+
+def upgrade_containers(
+    step: ReleaseStep, changes: Mapping[str, ContainerChange], patches: tuple[str, ...] = ()
+) -> ReleaseStep:
+    """Like `change_containers`, with patches of the scripts, for a step that has its `expects` and may be installed without them.
+
+    A release with a server is then upgraded. One that has only Jobs is left alone, so that they are not repeated.
+    """
+    if not changes:
+        return step
+    has_server = any(item.ref.kind in _SERVERS for item in step.expects)
+    earlier = () if has_server else (EarlierForm(step.values, step.patches), *step.earlier)
+    return change_containers(replace(step, patches=(*step.patches, *patches), earlier=earlier), changes)
 
 
 def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:

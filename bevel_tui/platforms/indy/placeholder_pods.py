@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
 from bevel_tui.records.pod_behaviour import (
     ChartBehaviour,
@@ -18,6 +19,7 @@ VERSION = "1.1.0"
 BEHAVIOURS: dict[str, ChartBehaviour] = {
     "indy-key-mgmt": describe_pods(
         VERSION,
+        init_container(r"indy-key-mgmt-(?:job|cleanup)", COPY_CONTAINER, 0.05, kind="Job"),
         job_container(r"indy-key-mgmt-job", r"generate-keys", 1.2, "indy-keys"),
         job_container(r"indy-key-mgmt-cleanup", r"cleanup-keys", 0.3, "indy-keys-cleanup"),
         *VAULT_MGMT,

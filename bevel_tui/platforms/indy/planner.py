@@ -13,6 +13,13 @@ from functools import cached_property
 from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common.container_changes import (
+    BEVEL_ALPINE,
+    NO_DOWNLOADS,
+    WITH_TOOLS,
+    ContainerChange,
+    upgrade_containers,
+)
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
@@ -39,6 +46,11 @@ behaviours = BEHAVIOURS
 
 #: patches that releases of version 0.1.0 do not have
 _LATER_PATCHES = frozenset({KEYS_OF_ONE_RUN, REGISTERED_ONCE})
+#: its Jobs would install curl from an Ubuntu that has ended, and download kubectl
+_KEY_CONTAINERS = {
+    "ghcr.io/hyperledger/bevel-indy-key-mgmt": ContainerChange(programs=("kubectl", "curl")),
+    BEVEL_ALPINE: WITH_TOOLS,
+}
 
 IMAGES = "ghcr.io/hyperledger"
 
@@ -182,11 +194,13 @@ class _Planner:
             **{"patches": release_steps.common_patches(self.network), **more},
         )
         finished = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
-        if not _LATER_PATCHES.intersection(finished.patches):
-            return finished
-        # a Job that has run already needs no upgrade for a patch of its script
-        earlier_patches = tuple(patch for patch in finished.patches if patch not in _LATER_PATCHES)
-        return replace(finished, earlier=(EarlierForm(finished.values, earlier_patches),))
+        if _LATER_PATCHES.intersection(finished.patches):
+            # a Job that has run already needs no upgrade for a patch of its script
+            earlier_patches = tuple(patch for patch in finished.patches if patch not in _LATER_PATCHES)
+            finished = replace(finished, earlier=(EarlierForm(finished.values, earlier_patches),))
+        if release.role == "keys" and self.network.has_current_defaults:
+            return upgrade_containers(finished, _KEY_CONTAINERS, (NO_DOWNLOADS,))
+        return finished
 
     def global_values(self, organization: Organization, **more: Any) -> dict[str, Any]:
         account = "bevel-auth" if self.network.vault is None else "vault-auth"

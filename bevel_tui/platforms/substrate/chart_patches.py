@@ -1,4 +1,4 @@
-"""Patches of the Substrate charts for closed organizations."""
+"""Patches of the Substrate charts for closed organizations, and for scripts that install no packages."""
 
 from __future__ import annotations
 
@@ -13,6 +13,9 @@ from bevel_tui.platforms.substrate.placeholder_charts import (
     SUDO_SECRET,
 )
 from bevel_tui.records.chart_files import Tree, replace_in_templates
+from bevel_tui.records.shell import read_script
+
+BASE58_WITH_JQ = "substrate-base58-with-jq"
 
 _NAMESPACE = r"--namespace \{\{ \.Release\.Namespace \}\}"
 
@@ -82,5 +85,20 @@ def store_sudo_in_secret(tree: Tree) -> Tree:
     )
 
 
+def decode_base58_with_jq(tree: Tree) -> Tree:
+    """Let jq turn a node's id into its bytes, so that the Job needs no base58, xxd and bc. [substrate-genesis/templates/genesis.yaml]"""
+    program = " ".join(read_script(__file__, "decode_base58.jq").split())
+    tree = replace_in_templates(
+        tree,
+        r"^( +)base58=\$\(echo .*\n +arr_node_id=.*$",
+        rf"""\1arr_node_id=($(echo "$node_id" | jq -R '{program}'))""",
+        what="decodings of a node's id",
+        times=2,
+    )
+    return replace_in_templates(
+        tree, r'\$\(echo "obase=10; ibase=16; \$byte" \| bc\)', "$byte", what="calls of bc", times=2
+    )
+
+
 #: by the names in release steps
-PATCHES = {MOUNTED_KEYS: mount_keys, SUDO_IN_SECRET: store_sudo_in_secret}
+PATCHES = {MOUNTED_KEYS: mount_keys, SUDO_IN_SECRET: store_sudo_in_secret, BASE58_WITH_JQ: decode_base58_with_jq}

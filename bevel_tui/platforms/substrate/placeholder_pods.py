@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
 from bevel_tui.records.pod_behaviour import (
     ChartBehaviour,
@@ -26,15 +27,20 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     "substrate-key-gen": describe_pods(
         VERSION,
         *VAULT_MGMT,
-        # the Job installs packages first, so the access to Vault is ready when the Job needs it
+        init_container(r"{release}-generate-keys", COPY_CONTAINER, 0.05, kind="Job"),
+        # it takes so long that the access to Vault is ready when the Job needs it
         job_container(r"{release}-generate-keys", r"generate-keys", 1.5, "substrate-keys"),
         CLEANUP,
     ),
     "substrate-genesis": describe_pods(
-        VERSION, CLEANUP, job_container(r"(?P<release>.+-genesis)", r"generate-genesis", 1.5, "substrate-genesis")
+        VERSION,
+        CLEANUP,
+        init_container(r"(?P<release>.+-genesis)", COPY_CONTAINER, 0.05, kind="Job"),
+        job_container(r"(?P<release>.+-genesis)", r"generate-genesis", 1.5, "substrate-genesis"),
     ),
     "substrate-node": describe_pods(
         VERSION,
+        init_container(r"{release}-substrate-node", COPY_CONTAINER, 0.05),
         # The container is named after the chain. Its log: substrate, client/informant/src/lib.rs
         server_container(
             r"{release}-substrate-node",

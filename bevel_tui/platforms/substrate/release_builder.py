@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.organizations import domain_of, namespace_of
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.substrate import names
+from bevel_tui.platforms.substrate.containers import supply_programs
 from bevel_tui.platforms.substrate.placeholder_charts import INIT, MOUNTED_KEYS, SUDO_IN_SECRET, manifests
 from bevel_tui.platforms.substrate.placeholder_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.substrate.settings import Substrate
@@ -73,7 +74,8 @@ class Parts:
             step = apply_pod_policy(
                 step, token_for=(INIT,) if release.role == "ipfs" and self.network.vault is not None else ()
             )
-        return release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
+        step = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
+        return supply_programs(self.network, step) if self.network.has_current_defaults else step
 
     def handoff(self, what: str, giver: Organization, taker: Organization, **more: Any) -> HandoffStep:
         return HandoffStep(

@@ -5,15 +5,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from bevel_tui.platforms.common.container_changes import (
     BEVEL_ALPINE,
     NO_DOWNLOADS,
     TEMPORARY_FOLDER,
     WITH_TOOLS,
     ContainerChange,
-    change_containers,
+    upgrade_containers,
 )
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.names import fabric_roles
@@ -26,7 +24,7 @@ from bevel_tui.platforms.fabric.patch_names import (
 )
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import EarlierForm, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 
 Changes = dict[str, ContainerChange]
 
@@ -79,7 +77,6 @@ _WITH_MAKERS_TOOLS: dict[str, tuple[Changes, tuple[str, ...]]] = {
     ),
     "fabric-external-chaincode": ({}, ()),  # the user's image
 }
-_WITH_SERVERS = ("fabric-ca-server", "fabric-orderernode", "fabric-peernode", "fabric-operations-console")
 
 
 def has_grpc_web(network: Network) -> bool:
@@ -102,10 +99,7 @@ def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
         patches += (IMAGE_SETTINGS,) if images.has_makers_nodes(network) else ()
     if step.chart in ("fabric-orderernode", "fabric-peernode") and not has_grpc_web(network):
         changes, patches = {**changes, "grpc-web": _REMOVED}, (*patches, NO_GRPC_WEB)
-    if not changes:
-        return step
-    earlier = () if step.chart in _WITH_SERVERS else (EarlierForm(step.values, step.patches), *step.earlier)
-    return change_containers(replace(step, patches=(*step.patches, *patches), earlier=earlier), changes)
+    return upgrade_containers(step, changes, patches)
 
 
 def _choose_node_image(network: Network, program: str) -> str | None:
