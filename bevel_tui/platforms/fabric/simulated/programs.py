@@ -16,19 +16,20 @@ from bevel_tui.platforms.fabric.simulated import (
     transaction,
     volumes,
 )
+from bevel_tui.platforms.fabric.simulated.refusals import refuse_first
 
 #: by the names in the charts' tables of pods
 CONTAINERS = {
     "fabric-certs-cleanup": jobs.delete_named_objects,
     "fabric-ca-cleanup": jobs.delete_named_objects,
     "fabric-genesis-cleanup": jobs.delete_named_objects,
-    "fabric-ca": ca.create_ca,
+    "fabric-ca": refuse_first(ca.create_ca),
     "fabric-ca-passwords": ca_database.set_passwords,
     "fabric-ca-server": ca_database.start_ca,
-    "fabric-certs": ca.create_certificates,
-    "fabric-genesis": genesis.genesis,
-    "fabric-orderer": orderers.start_orderer,
-    "fabric-peer": volumes.start_peer,
+    "fabric-certs": refuse_first(ca.create_certificates),
+    "fabric-genesis": refuse_first(genesis.genesis),
+    "fabric-orderer": refuse_first(orderers.start_orderer),
+    "fabric-peer": refuse_first(volumes.start_peer),
     "fabric-osnadmin": orderers.create,
     "fabric-join": channels.join,
     "fabric-anchor": channels.anchor,
