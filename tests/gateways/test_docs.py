@@ -16,7 +16,7 @@ ROWS = [row.split(" | ") for row in re.findall(r"^\| (`.*) \|$", PAGE, re.MULTIL
 def test_charts_are_those_of_the_catalogue() -> None:
     told = {name: (version, row[2]) for row in ROWS for name, version in re.findall(r"([a-z-]+) (\d[\d.]+)", row[1])}
     charts = [
-        catalogue.HAPROXY,
+        catalogue.CURRENT_HAPROXY,
         catalogue.EMISSARY,
         catalogue.EMISSARY_CRDS,
         catalogue.EDGE_STACK,

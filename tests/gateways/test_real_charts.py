@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.gateways.chart_versions import CHARTS, HAPROXY
+from bevel_tui.gateways.chart_versions import CHARTS, CURRENT_HAPROXY, HAPROXY
 from bevel_tui.gateways.registry import gateway
 from bevel_tui.records.steps import ReleaseStep
 from tests.gateways.networks import endpoint, network_of
@@ -44,12 +44,13 @@ def chart_of(name: str) -> Path:
     pytest.skip(f"chart {name} is in neither BEVEL_TUI_GATEWAY_CHARTS nor BEVEL_CHARTS")
 
 
-def rendered(helm: Path, step: ReleaseStep, values: Path) -> dict[tuple[str, str], Any]:
+def rendered(helm: Path, step: ReleaseStep, values: Path, chart: Path | None = None) -> dict[tuple[str, str], Any]:
     values.write_text(json.dumps(step.values))
     # fixed arguments, no shell
     done = subprocess.run(
         [
-            *(str(helm), "template", step.release, str(chart_of(step.chart)), "--namespace", str(step.namespace)),
+            *(str(helm), "template", step.release, str(chart or chart_of(step.chart))),
+            *("--namespace", str(step.namespace)),
             *("--values", str(values), "--api-versions", "networking.k8s.io/v1/IngressClass"),
         ],
         capture_output=True,
@@ -94,6 +95,27 @@ def test_the_sketch_is_what_the_chart_renders(
             assert pod(sketch) == pod(real[key])
         if key[0] == "CustomResourceDefinition":
             assert identity(sketch) == identity(real[key])
+
+
+def test_the_current_haproxy_passes_restricted_as_sketched(helm: Path, tmp_path: Path) -> None:
+    folder = Path(os.environ.get("BEVEL_TUI_GATEWAY_CHARTS", ""))
+    chart = folder / f"{CURRENT_HAPROXY.name}-{CURRENT_HAPROXY.version}.tgz"
+    if not chart.is_file():
+        pytest.skip(f"BEVEL_TUI_GATEWAY_CHARTS does not contain {chart.name}")
+    network = network_of("haproxy", {"dns": "manual"}, defaults=2026)
+    steps = gateway("haproxy").steps(network, network.clusters[0], [endpoint("a.east.example.com", 443)])
+    step = next(step for step in steps if isinstance(step, ReleaseStep))
+    real = rendered(helm, step, tmp_path / "values.json", chart)
+    ours = {(one["kind"], one["metadata"]["name"]): one for one in gateway("haproxy").manifests(step)}
+    assert set(ours) == set(real)
+    workloads = [objects["DaemonSet", "haproxy-ingress"] for objects in (ours, real)]
+    assert pod(workloads[0]) == pod(workloads[1])
+    for spec in (workload["spec"]["template"]["spec"] for workload in workloads):
+        assert spec["securityContext"]["runAsNonRoot"] is True
+        assert spec["containers"][0]["securityContext"]["capabilities"] == {
+            "drop": ["ALL"],
+            "add": ["NET_BIND_SERVICE"],
+        }
 
 
 def ports(service: dict[str, Any]) -> list[tuple[int, Any]]:

@@ -18,7 +18,9 @@ for name in "$@"; do
   cat >"$folder/$name" <<END
 #!/bin/sh
 files=\${0%/*}/.files
-[ -e /etc/ssl/certs/ca-certificates.crt ] || export CURL_CA_BUNDLE="\${CURL_CA_BUNDLE:-\$files/ca-certificates.crt}"
+bundle=/etc/ssl/certs/ca-certificates.crt
+[ -e \$bundle ] || bundle=\$files/ca-certificates.crt
+export CURL_CA_BUNDLE="\${CURL_CA_BUNDLE:-\$bundle}" GIT_SSL_CAINFO="\${GIT_SSL_CAINFO:-\$bundle}"
 exec "\$files/$loader" --library-path "\$files" "\$files/$name" "\$@"
 END
   chmod 755 "$folder/$name"
