@@ -149,8 +149,8 @@ def test_besu_in_one_cluster() -> None:
     assert plan.network_name == "n"
     assert plan.platform == "besu"
     kinds = {kind: sum(s.kind == kind for s in plan.steps) for kind in ("namespace", "release", "address", "dns")}
-    # gateway: crds, emissary, defaults; ledger: genesis, four validators, one member
-    assert kinds == {"namespace": 3, "release": 9, "address": 1, "dns": 1}
+    # gateway: crds, emissary, defaults; ledger: genesis, four validators, one member, policies
+    assert kinds == {"namespace": 3, "release": 10, "address": 1, "dns": 1}
     validators = [plan.step(f"east/supplychain-bes/validator-{i}") for i in range(1, 5)]
     for first, second in pairwise(validators):
         assert first.id in second.needs
