@@ -25,7 +25,7 @@ from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.run_context import Checks, Handoffs, RunContext, Schedule, Tools
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run_charts import report_stand_in_charts
-from bevel_tui.deploy.single_node_budgets import lift_budgets_of_single_nodes
+from bevel_tui.deploy.single_node_clusters import lift_budgets
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.platforms.registry import platform
@@ -82,7 +82,7 @@ async def _plan_run(run: Run) -> tuple[Step, ...]:
     _resolve_secrets(run)  # a missing password is reported before any cluster is asked
     await run.open({cluster for step in run.plan.steps if step.managed for cluster in acting_in(step)})
     await make_final_plan(run)
-    await lift_budgets_of_single_nodes(run)
+    await lift_budgets(run)
     obsolete_steps = run.history.removals.steps
     installed_releases = await found_releases(run, obsolete_steps)
     present = tuple([step for step in obsolete_steps if await is_present(run, step, installed_releases, purge=True)])

@@ -19,6 +19,7 @@ from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.losses import lost_organization_keys, network_state
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
 from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.deploy.single_node_clusters import choose_small_sizes
 from bevel_tui.network.change_rules import consequences
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
@@ -63,6 +64,7 @@ async def make_final_plan(run: Run) -> None:
             remedy="New networks are closed from the start: bevel-tui deploy --preset FILE",
         )
     if former_state is None:
+        await choose_small_sizes(run, run.planner)
         _plan_new_network(run, run.planner)
     else:
         await _plan_existing_network(run, run.planner, former_state)

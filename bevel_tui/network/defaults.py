@@ -6,6 +6,7 @@ The models' own defaults never change, because stored records omit values that e
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Any
 
 from bevel_tui.network.model import Network
@@ -39,7 +40,20 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
     resolved = network.model_copy(
         update={"defaults": defaults, "platform": network.platform.model_copy(update=settings)}
     )
+    if running is not None and network.pods.size is None:
+        resolved = with_small_size(resolved, {one.name for one in running.clusters if one.pods.size == "small"})
     return resolved if founding is None else resolved.founded_with(founding.defaults or BEVEL_DEFAULTS)
+
+
+def with_small_size(network: Network, names: Container[str]) -> Network:
+    """Return the network with the size ``small`` in those of these clusters that state no size."""
+    clusters = tuple(
+        cluster.model_copy(update={"pods": cluster.pods.model_copy(update={"size": "small"})})
+        if cluster.name in names and cluster.pods.size is None
+        else cluster
+        for cluster in network.clusters
+    )
+    return network.model_copy(update={"clusters": clusters})
 
 
 def is_resolved(network: Network) -> bool:

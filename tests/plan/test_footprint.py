@@ -20,9 +20,16 @@ def test_a_besu_network_over_two_clusters() -> None:
     assert (west.volumes, west.gibibytes, west.balancers) == (1, 50, 1)
     assert east.pods - west.pods == 4
     assert east.jobs > west.jobs > 0
+    # each node has a proxy beside it
+    assert (east.millicores - west.millicores, east.memory - west.memory) == (4 * 505, 4 * (2048 + 32) * 2**20)
+    assert (east + west).silent == 0
+
+
+def test_old_defaults_count_the_requests_of_the_charts() -> None:
+    network = api.load("besu-two-clusters").model_copy(update={"defaults": 2024})
+    east = api.footprint(api.plan(network))["east"]
     assert (east.millicores, east.memory) == (5 * 50, 5 * 300 * 10**6)
     assert east.silent == east.pods - 5  # the gateway's
-    assert (east + west).millicores == 6 * 50
 
 
 def test_what_others_run_is_not_counted() -> None:
