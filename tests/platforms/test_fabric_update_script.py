@@ -50,9 +50,10 @@ class Job:
         (folder / "certificate" / "servercrt").write_text("-----BEGIN CERTIFICATE-----\n")
 
     def run(
-        self, member: str, *, makes: bool, submits: bool, joins: bool, orderer: str = ""
+        self, member: str, *, makes: bool, submits: bool, joins: bool, orderer: str = "", batch: str = ""
     ) -> subprocess.CompletedProcess[str]:
-        text = make_script(makes=makes, submits=submits, joins=joins, orderer=bool(orderer))
+        subject = "batch" if batch else "orderer" if orderer else "member"
+        text = make_script(makes=makes, submits=submits, joins=joins, subject=subject)
         for name in ("work", "definition", "handed", "certificate"):
             text = re.sub(rf"(?<![\w.]){re.escape('/' + name)}\b", str(self.folder / name), text)
         environment = {
@@ -70,6 +71,7 @@ class Job:
             "ANCHOR_PORT": "7051",
             "ORDERER_HOST": orderer,
             "ORDERER_PORT": "7050",
+            "BATCH": batch,
         }
         return subprocess.run(["sh", "-c", text], env=environment, capture_output=True, text=True, check=False)
 
@@ -234,3 +236,35 @@ def test_an_update_that_orders_otherwise_is_not_signed(job: Job, change: Callabl
     assert done.returncode == 1
     assert f"changes something else than {NEW}:7050: not signed" in done.stdout
     assert "update" not in job.calls
+
+
+def hand_batch_update(job: Job, **values: dict[str, Any]) -> None:
+    """Hand over an update of these values of the group Orderer, in the form of ``configtxlator compute_update``."""
+    config = json.loads((RECORDED / "block.json").read_text())["data"]["data"][0]["payload"]["data"]["config"][
+        "channel_group"
+    ]
+    orderer = config["groups"]["Orderer"]
+    written = {
+        name: {**orderer["values"][name], "value": {**orderer["values"][name]["value"], **value}}
+        for name, value in values.items()
+    }
+    group = {"groups": {}, "policies": {}, "values": written, "version": orderer["version"]}
+    write_set = {"groups": {"Orderer": group}, "policies": {}, "values": {}, "version": config["version"]}
+    envelope = {"payload": {"data": {"config_update": {"channel_id": "allchannel", "write_set": write_set}}}}
+    (job.folder / "handed" / "update_base64").write_bytes(base64.b64encode(json.dumps(envelope).encode()))
+
+
+@pytest.mark.parametrize(
+    ("values", "is_signed"),
+    [
+        ({"BatchTimeout": {"timeout": "1s"}}, True),
+        ({"BatchTimeout": {"timeout": "9s"}}, False),
+        ({"BatchTimeout": {"timeout": "1s"}, "BatchSize": {"max_message_count": 1}}, False),
+        ({"BatchTimeout": {"timeout": "1s"}, "ConsensusType": {}}, False),
+    ],
+)
+def test_only_the_stated_batch_settings_are_signed(job: Job, values: dict[str, Any], is_signed: bool) -> None:
+    hand_batch_update(job, **values)
+    batch = json.dumps({"BatchTimeout": {"value": {"timeout": "1s"}}, "BatchSize": {"value": {}}})
+    done = job.run("supplychainMSP", makes=False, submits=False, joins=False, batch=batch)
+    assert job.calls == ["fetch", *["signconfigtx"] * is_signed], done.stdout + done.stderr

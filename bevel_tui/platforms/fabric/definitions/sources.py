@@ -73,9 +73,10 @@ def _has_folder(chaincode: Chaincode) -> bool:
     return chaincode.source is not None and (chaincode.preset_folder is not None or not chaincode.has_source_version)
 
 
-def locate_source(chaincode: Chaincode) -> Path:
-    """The absolute path of a chaincode's folder."""
-    return Path(os.path.abspath((chaincode.preset_folder or Path()) / os.path.expanduser(chaincode.source or "")))  # noqa: PTH100, PTH111 - they never raise
+def locate_source(chaincode: Chaincode, preset_folder: Path | None = None) -> Path:
+    """The absolute path of a chaincode's folder. Without a preset's folder, `source` is relative to the working directory."""
+    base = preset_folder or chaincode.preset_folder or Path()
+    return Path(os.path.normpath(base.absolute() / os.path.expanduser(chaincode.source or "")))  # noqa: PTH111 - it never raises
 
 
 def read_source(chaincode: Chaincode) -> dict[str, bytes]:
