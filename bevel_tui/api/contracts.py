@@ -73,6 +73,13 @@ async def read_client_files(
     return await contracts.read_client_files(network, identity, kubeconfig)
 
 
+def has_contracts(network: Network) -> bool:
+    """Whether these functions support the network's platform."""
+    from bevel_tui.platforms.registry import platform
+
+    return "contracts" in platform(network.platform.type).modules
+
+
 def find_client_command(network: Network) -> str:
     """The shell command that runs the client program of `bevel-tui connect`. Empty if the platform has no contracts."""
     from bevel_tui.platforms.registry import platform

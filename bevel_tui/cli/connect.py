@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from bevel_tui import api
-from bevel_tui.api.contracts import find_client_command, read_client_files
+from bevel_tui.api.contracts import find_client_command, has_contracts, read_client_files
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.shell import quoted
@@ -89,7 +89,7 @@ def connect(
         click.echo(f"left out: {reason}", err=True)
     click.echo(f"{', '.join(names)} in {output}")
     if run_client := find_client_command(network):
-        click.echo(f"Run the client: cd {quoted(output)} && {run_client}", err=True)
+        click.echo(f"Run the client: cd {quoted(output)} && {run_client}")
     return int(ExitCode.OK)
 
 
@@ -125,7 +125,7 @@ async def write_files(
     if identity is not None:
         organization, _, user = identity.partition("/")
         files |= await read_client_files(network, ClientIdentity(organization, user), kubeconfig=kubeconfig)
-    elif not offline and find_client_command(network):
+    elif not offline and has_contracts(network):
         try:
             files |= await read_client_files(network, None, kubeconfig=kubeconfig)
         except BevelError as error:  # the addresses are useful without access to a cluster

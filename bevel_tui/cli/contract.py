@@ -100,10 +100,16 @@ _call = options.options(
 @click.option(
     "--policy", default="", metavar="POLICY", help="A chaincode's endorsement policy. Default: the channel's policy."
 )
+@click.option(
+    "--address",
+    default="",
+    metavar="ADDRESS",
+    help="Deploy nothing. Only record the name and ABI of the contract at this address.",
+)
 @options.charts
 @options.timeout
 @options.yes
-def contract_deploy(path: Path, name: str, registry: str, collections: Path | None, policy: str, **given: Any) -> None:
+def contract_deploy(**given: Any) -> None:
     """Deploy a chaincode's source folder, or a contract that solc, Foundry or Hardhat has compiled.
 
     The arguments go to the constructor or the first call. A chaincode is added to the preset, and the preset is deployed. If the
@@ -111,9 +117,8 @@ def contract_deploy(path: Path, name: str, registry: str, collections: Path | No
     """
     from bevel_tui.records.contracts import ContractSource
 
-    source = ContractSource(
-        path=path, name=name, registry=registry, collections=collections, policy=policy, **_read_request(given)
-    )
+    fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy")}
+    source = ContractSource(**fields, **_read_request(given))
     network = _choose_network(given, decide=False)
     preset_text = None
     if contracts.add_contract(network, source) is not None:

@@ -54,7 +54,7 @@ def command(ctx: click.Context, /, entry: str | None, preset: str | None, own: t
     """Show each node's block height and the latest blocks and transactions.
 
     In a terminal, the command opens a live view of the ledger. If you specify a block number, block hash or transaction
-    ID, the command prints that block or transaction. It changes nothing.
+    ID, the command prints that block or transaction. It changes nothing, unless you send a transaction from the view.
 
     Without a preset, the command reads the network in your contexts.
     Exit codes: 0 success, 5 no node responded, 3 no cluster could be used.
@@ -130,6 +130,7 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
     from bevel_tui import settings
+    from bevel_tui.output.text_stream import Paper
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
@@ -139,6 +140,7 @@ def _open_screen(network: Network, arguments: LedgerArguments) -> int:
         kubeconfig=arguments.kubeconfig,
         channel=arguments.channel,
         organization=arguments.organization,
+        preset_option=Paper.preset_option,
         find_simulated=partial(_has_simulated_cluster, network, arguments.kubeconfig),
     )
     with api.terminal_taken():

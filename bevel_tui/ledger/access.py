@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-from collections.abc import AsyncGenerator, Mapping, Sequence
-from contextlib import aclosing
-from typing import Any
+from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
+from typing import Any, cast
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
-from bevel_tui.clusters.connect_clusters import simulation_of
+from bevel_tui.clusters.connect_clusters import cluster_error, simulation_of
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.interfaces import Cluster, PlanLike
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.deploy.dns.addresses import locate_endpoints
-from bevel_tui.kube.client import ApiError, ref_of
+from bevel_tui.kube.client import ApiError, KubeClient, ref_of
+from bevel_tui.kube.port_forward import forward_port
 from bevel_tui.ledger.pod_lines import follow_pod_lines
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.ledger_access import LedgerNode, PodUnavailable
+from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.checks import SOCKETS
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -39,6 +40,11 @@ class ClusterLedger(ClusterPods):
         super().__init__(network, clusters, unwanted)
         self._plan = plan
         self._sockets = asyncio.Semaphore(SOCKETS)
+
+    @property
+    def network(self) -> Network:
+        """The network with the defaults, the version and the domains that it runs with."""
+        return self._network
 
     async def pause(self, seconds: float) -> None:
         """Wait between two requests."""
@@ -111,31 +117,57 @@ class ClusterLedger(ClusterPods):
         """The value of an environment variable or a file. Raises BevelError."""
         return read_secret(SecretValue(env=reference.env, file=reference.file))
 
+    @asynccontextmanager
+    async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
+        """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable."""
+        client = cast("KubeClient", self._clusters[cluster].client)
+        async with AsyncExitStack() as stack:
+            try:
+                local_port = await stack.enter_async_context(forward_port(client, namespace, pod, port))
+            except ApiError as error:
+                remedy = f"The pod must run, and you need permission for pods/portforward in namespace {namespace}."
+                raise LedgerUnreadable(error.message, remedy) from None
+            yield local_port
+
     async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
         """An object, or None if it does not exist."""
-        return await self._clusters[cluster].client.get(ref)
+        with self._use_client(cluster) as client:
+            return await client.get(ref)
 
     async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
         """The objects of a kind in the API group ``v1`` that match a label selector."""
-        return await self._clusters[cluster].client.list("v1", kind, namespace, labels=labels)
+        with self._use_client(cluster) as client:
+            return await client.list("v1", kind, namespace, labels=labels)
 
     async def create_object(self, cluster: str, obj: Object) -> dict[str, Any]:
         """Create an object. If one of that name exists, return it unchanged."""
-        try:
-            return await self._clusters[cluster].client.create(self._add_labels(obj))
-        except ApiError as error:
-            existing = await self.get_object(cluster, ref_of(obj)) if error.status == 409 else None
-            if existing is None:
-                raise
-            return existing
+        with self._use_client(cluster) as client:
+            try:
+                return await client.create(self._add_labels(obj))
+            except ApiError as error:
+                existing = await client.get(ref_of(obj)) if error.status == 409 else None
+                if existing is None:
+                    raise
+                return existing
 
     async def apply_object(self, cluster: str, obj: Object) -> None:
         """Create or update an object."""
-        await self._clusters[cluster].client.apply(self._add_labels(obj), force=True)
+        with self._use_client(cluster) as client:
+            await client.apply(self._add_labels(obj), force=True)
 
     async def delete_object(self, cluster: str, ref: ObjectRef) -> None:
         """Delete an object if it exists."""
-        await self._clusters[cluster].client.delete(ref)
+        with self._use_client(cluster) as client:
+            await client.delete(ref)
+
+    @contextmanager
+    def _use_client(self, cluster: str) -> Iterator[Cluster]:
+        """The client of a cluster. Raises BevelError for what the cluster refuses."""
+        client = self._clusters[cluster].client
+        try:
+            yield client
+        except ApiError as error:
+            raise cluster_error(client, error) from None
 
     def _add_labels(self, obj: Object) -> Object:
         labels = {**network_labels(self._network.name), **get_labels(obj)}

@@ -41,6 +41,7 @@ _OPTIONS = {
     "user": "--user",
     "transient": "--transient",
     "endorsers": "--endorser",
+    "address": "--address",
     "registry": "--registry",
     "collections": "--collections",
     "policy": "--policy",
@@ -65,7 +66,7 @@ async def deploy_contract(
     wanted = add_to_preset(network, source, None)
     has_changed = None if wanted is None else await _deploy_network(wanted, options, cancel, show)
     async with _open_contracts(wanted or network, options.kubeconfig) as access:
-        result = await module.deploy(wanted or network, access, source)
+        result = await module.deploy(access.network, access, source)
     return result if has_changed is None else replace(result, changed=has_changed)
 
 
@@ -101,7 +102,7 @@ async def invoke_contract(network: Network, call: ContractCall, kubeconfig: str 
     """Send a transaction and wait until it is committed. Raises BevelError."""
     module = _find_module(network, call)
     async with _open_contracts(network, kubeconfig) as access:
-        return await module.invoke(network, access, call)
+        return await module.invoke(access.network, access, call)
 
 
 async def query_contract(network: Network, call: ContractCall, kubeconfig: str | None) -> ContractResult:
@@ -110,14 +111,14 @@ async def query_contract(network: Network, call: ContractCall, kubeconfig: str |
     if not (call.contract and call.function):
         raise BevelError(Code.USAGE, "A query needs the names of a contract and a function.")
     async with _open_contracts(network, kubeconfig) as access:
-        return replace(await module.query(network, access, call), changed=False)
+        return replace(await module.query(access.network, access, call), changed=False)
 
 
 async def list_contracts(network: Network, kubeconfig: str | None) -> Sequence[Contract]:
     """The contracts that this operator can call. Raises BevelError."""
     module = _find_module(network, ContractRequest())
     async with _open_contracts(network, kubeconfig) as access:
-        return await module.list_contracts(network, access)
+        return await module.list_contracts(access.network, access)
 
 
 async def read_client_files(
@@ -131,7 +132,7 @@ async def read_client_files(
         request = ContractCall(user=identity.user)
     module = _find_module(network, request)
     async with _open_contracts(network, kubeconfig) as access:
-        return await module.read_client_files(network, access, identity)
+        return await module.read_client_files(access.network, access, identity)
 
 
 def _find_module(network: Network, request: ContractRequest) -> Contracts:

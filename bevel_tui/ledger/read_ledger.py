@@ -87,7 +87,7 @@ async def open_ledger(
         unwanted = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"
         if not pods:
             unwanted = "only a pod in the cluster can read it, and bevel-tui was started with --readonly"
-        yield ClusterLedger(network, run.plan, run.clusters, unwanted)
+        yield ClusterLedger(run.network, run.plan, run.clusters, unwanted)
     except ApiError as error:
         raise cluster_error(None, error) from None
     finally:

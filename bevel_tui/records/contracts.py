@@ -36,6 +36,8 @@ class ContractSource(ContractRequest):
     """A source folder or a compiled contract, depending on the platform."""
     name: str = ""
     """The name by which calls find the contract. Default: from `path`."""
+    address: str = ""
+    """Where the contract is already deployed. Only its name and its interface are recorded."""
     registry: str = ""
     """``HOST/PATH`` to which the contract's image is pushed."""
     collections: Path | None = None

@@ -190,6 +190,26 @@ class BevelApp(OrderedKeys[int]):
                 return
         self.push_screen(DeployScreen(session))
 
+    def offer_transaction(self, session: Session) -> None:
+        """Show the ledger that a run has deployed, with the question for a transaction."""
+        from bevel_tui.records.shell import quoted
+        from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
+
+        deployment, deployed = session.deployment, session.deployed
+        if deployment is not None and deployed is not None:
+            network, options = deployed
+            preset_option = f"--preset {quoted(deployment.preset)}{deployment.flags}" if deployment.preset else ""
+            simulated = bool(session.view.simulated)
+            self.push_screen(
+                LedgerScreen(
+                    network,
+                    kubeconfig=options.kubeconfig,
+                    simulated=simulated,
+                    preset_option=preset_option,
+                    is_sending=True,
+                )
+            )
+
     def begin(self, deployment: Deployment) -> Session:
         """Start a run that outlives its screen."""
         session = deployment.session(self.clock)

@@ -122,6 +122,16 @@ def describe_height(height: NodeHeight, missing: int) -> tuple[str, str]:
     return "ok", str(height.height)
 
 
+def count_arrivals(heights: Iterable[NodeHeight], channel: str, block: int) -> dict[str, tuple[int, int]]:
+    """For each cluster, the number of its nodes that have a block, and the number of its nodes in that channel."""
+    counts: dict[str, tuple[int, int]] = {}
+    for height in sorted(heights, key=lambda height: height.cluster):
+        if height.channel == channel:
+            arrived, nodes = counts.get(height.cluster, (0, 0))
+            counts[height.cluster] = arrived + (height.height is not None and height.height >= block), nodes + 1
+    return counts
+
+
 def describe_block(block: LedgerBlock) -> str:
     """Number, channel and transactions of a block in a few words."""
     name = f"block {block.number}" + (f" of {block.channel}" if block.channel else "")

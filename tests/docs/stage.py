@@ -85,6 +85,8 @@ class Stage:
         (self.home / "my-network.yaml").write_text(preset)
         bevels = (self.home / "bevels.yaml").read_text()
         (self.home / "network.yaml").write_text(bevels if page.name in BEVELS else preset)
+        (self.home / "assets").mkdir(exist_ok=True)
+        shutil.copy(ROOT / "tests" / "contracts" / "solc_output.json", self.home / "assets")
         shutil.copy(self.runs()[-1] / "events.jsonl", self.home / "events.jsonl")
 
     def runs(self) -> list[Path]:

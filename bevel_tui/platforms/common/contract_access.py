@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager
 from typing import TYPE_CHECKING, Any, Protocol
 
 from bevel_tui.platforms.common.ledger_access import LedgerAccess
@@ -27,12 +27,12 @@ class ContractAccess(LedgerAccess, Protocol):
         """The value of an environment variable or a file on this machine. Raises BevelError if there is none."""
         ...
 
-    async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
-        """An object, or None if it does not exist."""
+    def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
+        """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable if the cluster refuses."""
         ...
 
-    async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
-        """The objects of a kind in the API group ``v1`` that match a label selector."""
+    async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
+        """An object, or None if it does not exist."""
         ...
 
     async def create_object(self, cluster: str, obj: Object) -> dict[str, Any]:

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
     from bevel_tui.reachability.protocols.streams import Target
     from bevel_tui.reachability.protocols.tls import Trust
+    from bevel_tui.records.objects import Object
     from bevel_tui.records.steps import Endpoint
 
 #: `PodCommand.seconds` of a pod that follows a ledger. A pod whose reader was killed lives as long
@@ -82,6 +83,10 @@ class LedgerAccess(Protocol):
 
     async def nodes(self, probe: str) -> Sequence[LedgerNode]:
         """The nodes whose `Endpoint.probe` is `probe`, in the order of the preset."""
+        ...
+
+    async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
+        """The objects of a kind in the API group ``v1`` that match a label selector. Raises BevelError."""
         ...
 
     async def pause(self, seconds: float) -> None:

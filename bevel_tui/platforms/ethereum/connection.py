@@ -1,8 +1,9 @@
-"""Addresses and numbers that Ethereum clients need."""
+"""Addresses and numbers that Ethereum clients need, and a client program that reads them."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from bevel_tui.platforms.common.module_protocols import PublicText
@@ -10,6 +11,8 @@ from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
+
+_TEMPLATES = Path(__file__).with_name("contracts")
 
 
 def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
@@ -29,13 +32,32 @@ def _list_credentials(endpoint: Endpoint) -> list[tuple[str, str, PublicText]]:
     ]
 
 
+def _build_port_forward(endpoint: Endpoint, context: str) -> list[str]:
+    """The command that forwards a free port of the user's machine to a node."""
+    host, _, port = endpoint.service.rpartition(":")
+    service, _, namespace = host.partition(".")
+    return [
+        "kubectl",
+        "--context",
+        context,
+        "-n",
+        namespace,
+        "port-forward",
+        "--address=127.0.0.1",
+        f"service/{service}",
+        f":{port}",
+    ]
+
+
 def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, Any]:
-    """One document for the whole network, and the files that it names."""
+    """One document for the whole network, the files that it names, and the client program."""
     platform = network.platform
     if not isinstance(platform, Besu | Quorum):
         raise TypeError(platform.type)
     nodes: dict[tuple[str, str], dict[str, Any]] = {}
-    files: dict[str, str] = {}
+    files = {name: (_TEMPLATES / f"{name}.tpl").read_text("utf-8") for name in ("client.py", "connection.py")}
+    files["requirements.txt"] = "web3>=7,<9\n"
+    contexts = {cluster.name: cluster.context for cluster in network.clusters}
     for endpoint in (endpoint for endpoint in endpoints if endpoint.probe in ("json-rpc", "ws")):
         node = nodes.setdefault(
             (endpoint.organization, endpoint.release),
@@ -43,6 +65,8 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
         )
         node["ws" if endpoint.probe == "ws" else "rpc"] = endpoint.url
         node["exposed"] = endpoint.exposed
+        if endpoint.probe == "json-rpc" and not endpoint.exposed:
+            node["portForward"] = _build_port_forward(endpoint, contexts[endpoint.cluster])
         for field, file_name, place in _list_credentials(endpoint):
             if place in texts:
                 node[field], files[file_name] = file_name, texts[place]

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.checks import ReachedNode
-from bevel_tui.platforms.ethereum.signing import Account, Item, encode, encode_integer
+from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera_peers_check import managers
 from bevel_tui.platforms.ethereum.transaction import PAUSE, block_of, call_node
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, NodeInterface
@@ -80,16 +80,9 @@ class QuorumMethods(Methods):
             node, "eth_fillTransaction", {**transaction_fields, **audience, "data": f"0x{payload.hex()}"}
         )
         digest = str(filled["tx"]["input"]) if isinstance(filled, dict) else ""
-        fields = [
-            encode_integer(0),
-            encode_integer(0),
-            encode_integer(GAS),
-            account.address,
-            encode_integer(0),
-            bytes.fromhex(digest[2:]),
-        ]
+        fields: list[Item] = [0, 0, GAS, account.address, 0, bytes.fromhex(digest[2:])]
         recovery, r, s = account.sign(fields)
-        raw = "0x" + encode([*fields, encode_integer(recovery + 37), r, s]).hex()
+        raw = "0x" + encode([*fields, recovery + 37, r, s]).hex()
         return SentTransaction(str(await call_node(node, "eth_sendRawPrivateTransaction", raw, audience)), digest)
 
     async def read(self, node: NodeInterface, sent: SentTransaction) -> bytes | None:
@@ -106,17 +99,10 @@ class BesuMethods(Methods):
         account = Account()
         node = sender.interface
         chain_id = int(str(await call_node(node, "eth_chainId")), 16)
-        fields = [
-            encode_integer(0),
-            encode_integer(0),
-            encode_integer(GAS),
-            account.address,
-            encode_integer(0),
-            payload,
-        ]
+        fields: list[Item] = [0, 0, GAS, account.address, 0, payload]
         audience: list[Item] = [base64.b64decode(sender.key), [base64.b64decode(recipient.key)], b"restricted"]
-        recovery, r, s = account.sign([*fields, encode_integer(chain_id), b"", b"", *audience])
-        raw = "0x" + encode([*fields, encode_integer(recovery + 35 + 2 * chain_id), r, s, *audience]).hex()
+        recovery, r, s = account.sign([*fields, chain_id, b"", b"", *audience])
+        raw = "0x" + encode([*fields, recovery + 35 + 2 * chain_id, r, s, *audience]).hex()
         marker = str(await call_node(node, "eea_sendRawTransaction", raw))
         return SentTransaction(marker, marker)
 

@@ -13,7 +13,6 @@ import time
 from collections.abc import Sequence
 
 from bevel_tui.platforms.ethereum.probes import call
-from bevel_tui.platforms.ethereum.signing import Account, encode, encode_integer
 from bevel_tui.reachability.ledger_questions import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
@@ -33,10 +32,13 @@ LOST_REMEDY = (
 
 def sign_new_transaction(chain_id: int) -> str:
     """A signed transaction (EIP-155) from a new account to itself, in the form for `eth_sendRawTransaction`."""
-    account = Account()
-    fields = [encode_integer(0), encode_integer(0), encode_integer(GAS), account.address, encode_integer(0), b""]
-    recovery, r, s = account.sign([*fields, encode_integer(chain_id), b"", b""])
-    return "0x" + encode([*fields, encode_integer(recovery + 35 + 2 * chain_id), r, s]).hex()
+    from eth_account import Account
+
+    account = Account.create()
+    signed = account.sign_transaction(
+        {"nonce": 0, "gasPrice": 0, "gas": GAS, "to": account.address, "chainId": chain_id}
+    )
+    return f"0x{bytes(signed.raw_transaction).hex()}"
 
 
 async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], patience: float) -> CheckResult:

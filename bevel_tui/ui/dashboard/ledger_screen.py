@@ -15,10 +15,13 @@ from textual.containers import Horizontal
 from textual.content import Content
 from textual.widgets import DataTable, Sparkline, Static
 
+from bevel_tui.api.contracts import has_contracts
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
+from bevel_tui.records.shell import quoted
 from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -56,6 +59,9 @@ class LedgerScreen(BaseScreen):
 
     heading = "Ledger"
     BINDINGS: ClassVar[list[BindingType]] = [
+        Binding(
+            "i", "send", "Send", id="ledger.send", tooltip="Send a transaction, and watch it arrive in each cluster"
+        ),
         Binding("y", "copy", "Copy", id="ledger.copy", tooltip="Copy the hash or the content of the selected entry"),
         Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list"),
         Binding(
@@ -79,9 +85,12 @@ class LedgerScreen(BaseScreen):
         find_simulated: Callable[[], Awaitable[bool]] | None = None,
         pods: bool = True,
         follow: Follow | None = None,
+        preset_option: str = "",
+        is_sending: bool = False,
     ) -> None:
         """`simulated`: whether the clusters are simulated. `find_simulated` asks them, if the caller does not know yet.
-        `pods`: whether it may start pods, which some ledgers need. `follow` replaces `api.follow_ledger`."""
+        `pods`: whether it may start pods, which some ledgers need, and send transactions. `follow` replaces `api.follow_ledger`.
+        `preset_option` names the network in shown commands. `is_sending`: it begins with the question for a transaction."""
         super().__init__()
         self._network, self._simulated, self._find_simulated = network, simulated, find_simulated
         self._follow: Follow = follow or partial(follow_ledger, kubeconfig=kubeconfig, pods=pods)
@@ -92,6 +101,11 @@ class LedgerScreen(BaseScreen):
         self._has_news = self._folds = True
         self._problem = ""
         self._kubeconfig, self._pods = kubeconfig, pods
+        self._is_sending = is_sending
+        options = f" {preset_option}" if preset_option else ""
+        if kubeconfig and "--kubeconfig" not in options:
+            options += f" --kubeconfig {quoted(kubeconfig)}"
+        self._sent = TransactionPanel(network, kubeconfig, channel, options)
 
     def body(self) -> ComposeResult:
         yield Static("Reading the ledger...", id="ledger-state")
@@ -100,6 +114,7 @@ class LedgerScreen(BaseScreen):
             yield Sparkline(id="blocks-plot", summary_function=max)
             yield Static("  transactions/min ")
             yield Sparkline(id="transactions-plot", summary_function=max)
+        yield self._sent
         nodes = with_help(
             Table(id="ledger-nodes", panel=True),
             "The latest block on each node.\n\nA node that is missing several blocks is shown as behind.",
@@ -125,6 +140,30 @@ class LedgerScreen(BaseScreen):
         self.run_worker(self._read(), name="ledger", group="ledger")
         if self._find_simulated is not None:
             self.run_worker(self._mark_simulated(self._find_simulated), name="simulated", group="simulated")
+        if self._is_sending:
+            self.action_send()
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Hide the key Send where no transaction can be sent."""
+        if action == "back" and self._sent.display:
+            return True
+        if action == "send":
+            return self._pods and has_contracts(self._network)
+        return super().check_action(action, parameters)
+
+    def action_back(self) -> None:
+        """Close the user's transaction first."""
+        if self._sent.display and not self.query(FilterLine):
+            self._sent.display = False
+        else:
+            super().action_back()
+
+    def action_send(self) -> None:
+        """Ask for a transaction and send it, unless one is on its way."""
+        if not any(
+            worker.group == "send" and worker.node is self and not worker.is_finished for worker in self.workers
+        ):
+            self.run_worker(self._sent.send_transaction(), name="send", group="send")
 
     async def _mark_simulated(self, find_simulated: Callable[[], Awaitable[bool]]) -> None:
         self._simulated = self.header.simulated = await find_simulated()
@@ -148,6 +187,9 @@ class LedgerScreen(BaseScreen):
         now = cast("RunHost", self.app).clock()
         state = self._problem or ("Reading the ledger..." if not self._view.heights else self._view.describe_state(now))
         self.query_one("#ledger-state", Static).update(Content(clean(state)))
+        self._sent.draw(self._view.heights.values())
+        # on a small terminal, the user's transaction takes the place of the nodes
+        self.query_one("#ledger-nodes").display = not (self._sent.display and self.has_class("-low"))
         if not self._has_news or not self.is_current:
             return
         self._has_news = False
@@ -264,8 +306,10 @@ class LedgerScreen(BaseScreen):
     def action_copy(self) -> None:
         """Copy the hash or the content of the selected entry."""
         entry = self._selected_entry()
-        if entry is not None:
-            self.app.push_screen(_make_copy_dialog(entry))
+        texts = [] if entry is None else _list_copies(entry)
+        texts += [("Command", "of your transaction", self._sent.command)] if self._sent.command else []
+        if texts:
+            self.app.push_screen(CopyDialog(texts))
 
 
 class EntryScreen(BaseScreen):
@@ -305,13 +349,13 @@ class EntryScreen(BaseScreen):
 
     def action_copy(self) -> None:
         """Copy the hash or the content."""
-        self.app.push_screen(_make_copy_dialog(self._entry))
+        self.app.push_screen(CopyDialog(_list_copies(self._entry)))
 
 
-def _make_copy_dialog(entry: LedgerBlock | LedgerTransaction) -> CopyDialog:
+def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str, str]]:
     name = entry.hash or str(entry.number) if isinstance(entry, LedgerBlock) else entry.id
     content = "\n".join("".join(text for text, _ in line) for line in list_details(entry))
-    return CopyDialog([("Hash" if name.startswith("0x") else "Id", "", name), ("Content", "", content)])
+    return [("Hash" if name.startswith("0x") else "Id", "", name), ("Content", "", content)]
 
 
 def _shorten(name: str) -> str:

@@ -22,3 +22,6 @@ class RunHost(Protocol):
 
     def show_run(self, session: Session) -> None:
         """Show the deployment screen of a run: the open one if it exists, else a new one."""
+
+    def offer_transaction(self, session: Session) -> None:
+        """Show the ledger that a run has deployed, with the question for a transaction."""

@@ -15,6 +15,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, Vertical
 
+from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
@@ -62,6 +63,7 @@ class DeployScreen(BaseScreen):
         Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run. Keep or remove what it created"),
         Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, remedies or the example call"),
         Binding("r", "reach", "Checks", id="run.reach", tooltip="Show checks, endpoints and next steps"),
+        Binding("i", "send", "Send", id="run.send", tooltip="Send a transaction, and watch it arrive in each cluster"),
         Binding("w", "watch", "Dashboard", id="run.watch", tooltip="Watch the deployed network"),
         Binding(
             "b",
@@ -182,7 +184,7 @@ class DeployScreen(BaseScreen):
             self._look_at_network()
         can = tuple(
             self.check_action(action, ())
-            for action in ("pause", "retry", "reach", "copy", "cancel", "practise", "watch")
+            for action in ("pause", "retry", "reach", "copy", "cancel", "practise", "watch", "send")
         )
         if can != self._can:  # drawing the footer is slow: only do it after a change
             self._can = can
@@ -217,6 +219,7 @@ class DeployScreen(BaseScreen):
             return []
         lines = self._list_addresses(canvas) if view.finished.exit_code == 0 else []
         offers = [("r", "endpoints and checks")] if view.finished.outcome in ("ok", "unreachable") else []
+        offers += [("i", "send a transaction")] if self.check_action("send", ()) else []
         offers += [("w", "dashboard")] if self.check_action("watch", ()) else []
         offers += [("b", "break something")] if self.check_action("practise", ()) else []
         offers += [("Esc", "edit")] if self._from_wizard else []
@@ -362,6 +365,9 @@ class DeployScreen(BaseScreen):
             deployment = self.session.deployment if self.is_mounted else None
             ended = view is not None and view.finished is not None and view.finished.exit_code == 0
             return ended and deployment is not None and getattr(deployment, action) is not None
+        if action == "send":
+            deployed = self.session.deployed if self.is_mounted else None
+            return deployed is not None and has_contracts(deployed[0])
         if action == "reach":
             return view is None or view.command != "destroy"
         if action == "copy":
@@ -479,6 +485,10 @@ class DeployScreen(BaseScreen):
         deployment = self.session.deployment
         if deployment is not None and deployment.watch is not None:
             deployment.watch(self.app)
+
+    def action_send(self) -> None:
+        """Open the explorer with the question for a transaction."""
+        cast("RunHost", self.app).offer_transaction(self.session)
 
     def action_reach(self) -> None:
         """Open the checks and the summary."""

@@ -121,6 +121,14 @@ class Session:
         """The name of the network, also before the first event."""
         return self.view.network or (self.deployment.network.name if self.deployment is not None else "")
 
+    @property
+    def deployed(self) -> tuple[Network, RunOptions] | None:
+        """The network and the options with which a deployment has succeeded."""
+        has_succeeded = (
+            self.view.command == "deploy" and self.view.finished is not None and self.view.finished.exit_code == 0
+        )
+        return self._used[-1] if has_succeeded and self._used else None
+
     def checked_again(self) -> Session:
         """Start a run that repeats the reachability checks. Raises ValueError if this session was no deployment."""
         if self.deployment is None:

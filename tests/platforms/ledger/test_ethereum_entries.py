@@ -15,7 +15,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     recover_clique_signer,
     recover_istanbul_signer,
 )
-from bevel_tui.platforms.ethereum.ledger.ledger_methods import describe_event
+from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.simulated.programs import extra_data, new_key
 from bevel_tui.platforms.ethereum.simulated.transactions import describe_header, seal_with_istanbul
 
@@ -69,7 +69,7 @@ def test_token_transfer_shows_arguments_and_event():
 
 
 def test_unknown_event_shows_its_topic():
-    assert describe_event(["0x" + "ab" * 32], "0x") == "event 0x" + "ab" * 32
+    assert KnownContracts().describe_event(MESSAGE["to"], ["0x" + "ab" * 32], "0x") == "event 0x" + "ab" * 32
 
 
 @pytest.mark.parametrize(

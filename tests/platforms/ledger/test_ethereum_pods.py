@@ -63,6 +63,9 @@ class Shell:
 
     clusters = ("east",)
 
+    async def list_objects(self, cluster, kind, namespace, labels):
+        return []
+
     async def lines(self, command):
         process = await asyncio.create_subprocess_exec(
             "sh", "-c", command.script, env={**command.environment, "PATH": "/usr/bin:/bin"}, stdout=asyncio.subprocess.PIPE

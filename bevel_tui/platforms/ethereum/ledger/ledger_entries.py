@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any
 
-from bevel_tui.platforms.ethereum.ledger.ledger_methods import describe_call, describe_event
-from bevel_tui.platforms.ethereum.signing import decode, encode, encode_integer
+from bevel_tui.platforms.ethereum.ledger.abi import parse_hex
+from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
+from bevel_tui.platforms.ethereum.signing import Item, decode, encode
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 
 #: addresses to which markers of private transactions go (Besu: PrivacyParameters.java; GoQuorum: common/quorum.go)
 _MARKER_ADDRESSES = frozenset(f"0x{number:040x}" for number in (0x7A, 0x7D, 0x7E))
 #: `v` of GoQuorum's private transactions (core/types/quorum_signing.go)
 _PRIVATE_V = frozenset({37, 38})
-#: selector of ``Error(string)``, in which Solidity returns the message of a `require` (ABI specification)
-_ERROR_SELECTOR = bytes.fromhex("08c379a0")
 #: characters of a transaction's input that are shown
 _SHOWN_INPUT = 1000
 
@@ -26,12 +25,17 @@ def parse_quantity(value: object) -> int:
 
 
 def parse_transaction(
-    transaction: Mapping[str, Any], receipt: Mapping[str, Any] | None, *, quorum: bool
+    transaction: Mapping[str, Any],
+    receipt: Mapping[str, Any] | None,
+    *,
+    quorum: bool,
+    known: KnownContracts | None = None,
 ) -> LedgerTransaction:
     """A transaction with its receipt, if the node has answered for it. `quorum`: the node is GoQuorum.
 
     Raises ValueError, KeyError or TypeError for other JSON.
     """
+    known = known or KnownContracts()
     data = str(transaction.get("input") or "0x")
     receiver = str(transaction.get("to") or "")
     value = parse_quantity(transaction.get("value") or "0x0")
@@ -44,10 +48,12 @@ def parse_transaction(
     elif not receiver:
         kind = "contract creation"
     elif len(data) >= 10:
-        method, arguments = describe_call(data)
+        method, arguments = known.describe_call(receiver, data)
         kind = method if "(" in method else f"call {method}"
     else:
         kind = "transfer"
+    if name := known.find_name(receiver or str((receipt or {}).get("contractAddress"))):
+        kind = f"{name}: {kind}"
     details: dict[str, DetailValue] = {
         "block": str(parse_quantity(transaction["blockNumber"])),
         "position": str(parse_quantity(transaction.get("transactionIndex") or "0x0")),
@@ -66,13 +72,13 @@ def parse_transaction(
             details["new contract"] = str(receipt["contractAddress"])
         details["gas used"] = f"{parse_quantity(receipt['gasUsed'])} of {parse_quantity(transaction['gas'])}"
         events = tuple(
-            f"{log['address']}: {describe_event(log['topics'], str(log.get('data') or ''))}"
+            f"{known.find_name(log['address']) or log['address']}: {known.describe_event(log['address'], log['topics'], str(log.get('data') or ''))}"
             for log in receipt.get("logs") or ()
         )
         if events:
             details["events"] = events
         if receipt.get("revertReason"):
-            details["revert reason"] = _decode_reason(str(receipt["revertReason"]))
+            details["revert reason"] = known.find_abi(receiver).describe_revert(str(receipt["revertReason"]))
     else:
         details["gas"] = str(parse_quantity(transaction["gas"]))
     details["gas price"] = f"{parse_quantity(transaction.get('gasPrice') or '0x0')} wei"
@@ -90,11 +96,12 @@ def parse_transaction(
     )
 
 
-def _decode_reason(reason: str) -> str:
-    """The text of Solidity's ``Error(string)`` in a node's `revertReason`, or the given digits."""
-    data = _parse_bytes(reason)
-    length = int.from_bytes(data[36:68], "big")
-    return data[68 : 68 + length].decode(errors="replace") if data[:4] == _ERROR_SELECTOR else reason
+def list_contract_addresses(transactions: Iterable[Any], receipts: Iterable[Mapping[str, Any]]) -> Iterator[str]:
+    """The contracts that transactions call or create."""
+    for transaction in transactions:
+        if isinstance(transaction, Mapping) and transaction.get("to") and len(transaction.get("input") or "") >= 10:
+            yield str(transaction["to"])
+    yield from (str(receipt["contractAddress"]) for receipt in receipts if receipt.get("contractAddress"))
 
 
 def _format_value(wei: int) -> str:
@@ -111,11 +118,13 @@ def parse_block(
     quorum: bool,
     proposer: str = "",
     organization: str = "",
+    known: KnownContracts | None = None,
 ) -> LedgerBlock:
     """A block whose transactions are complete or only hashes. `receipts` are by hash of the transaction.
 
     Raises ValueError, KeyError or TypeError for other JSON.
     """
+    known = known or KnownContracts()
     entries: Sequence[Any] = block.get("transactions") or ()
     return LedgerBlock(
         number=parse_quantity(block["number"]),
@@ -124,7 +133,7 @@ def parse_block(
         proposer=proposer,
         organization=organization,
         transactions=tuple(
-            parse_transaction(entry, receipts.get(str(entry["hash"])), quorum=quorum)
+            parse_transaction(entry, receipts.get(str(entry["hash"])), quorum=quorum, known=known)
             if isinstance(entry, Mapping)
             else LedgerTransaction(id=str(entry), kind="transaction", valid=None)
             for entry in entries
@@ -140,7 +149,7 @@ def parse_block(
 
 def recover_clique_signer(header: Mapping[str, Any]) -> str:
     """The address that sealed a Clique block (EIP-225). Raises ValueError, KeyError or TypeError for other headers."""
-    extra = _parse_bytes(header["extraData"])
+    extra = parse_hex(header["extraData"])
     if len(extra) < 32 + 65:
         raise ValueError("the header has no seal")
     return _recover_signer(_encode_header(header, extra[:-65]), extra[-65:])
@@ -154,7 +163,7 @@ def recover_istanbul_signer(header: Mapping[str, Any]) -> str:
     """
     from eth_hash.auto import keccak
 
-    extra = _parse_bytes(header["extraData"])
+    extra = parse_hex(header["extraData"])
     try:
         validators, seal, _ = decode(extra[32:])
     except ValueError:
@@ -168,11 +177,11 @@ def _encode_header(header: Mapping[str, Any], extra: bytes) -> bytes:
     """The header in RLP, with `extra` instead of its own extra data."""
     names = ("parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom")
     numbers = ("difficulty", "number", "gasLimit", "gasUsed", "timestamp")
-    fields = [_parse_bytes(header[name]) for name in names]
-    fields += [encode_integer(parse_quantity(header[name])) for name in numbers]
-    fields += [extra, _parse_bytes(header["mixHash"]), _parse_bytes(header["nonce"])]
+    fields: list[Item] = [parse_hex(header[name]) for name in names]
+    fields += [parse_quantity(header[name]) for name in numbers]
+    fields += [extra, parse_hex(header["mixHash"]), parse_hex(header["nonce"])]
     if header.get("baseFeePerGas") is not None:
-        fields.append(encode_integer(parse_quantity(header["baseFeePerGas"])))
+        fields.append(parse_quantity(header["baseFeePerGas"]))
     return encode(fields)
 
 
@@ -180,7 +189,3 @@ def _recover_signer(message: bytes, seal: bytes) -> str:
     from eth_keys.datatypes import Signature
 
     return Signature(signature_bytes=seal).recover_public_key_from_msg(message).to_address()
-
-
-def _parse_bytes(value: object) -> bytes:
-    return bytes.fromhex(str(value).removeprefix("0x"))

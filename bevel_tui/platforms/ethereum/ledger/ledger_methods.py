@@ -1,14 +1,24 @@
-"""Names of well-known contract methods and events, and their simple arguments.
-
-The selector of a method is the start of its signature's hash, the first topic of an event the whole hash (Solidity,
-contract ABI specification).
-"""
+"""Names and arguments of the methods and events in transactions: those of recorded contracts, and well-known ones."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from functools import cache
+
+from bevel_tui.platforms.common.ledger_access import LedgerAccess
+from bevel_tui.platforms.ethereum.ledger.abi import (
+    Abi,
+    Entry,
+    decode_values,
+    format_call,
+    format_signature,
+    format_value,
+    parse_hex,
+)
+from bevel_tui.platforms.ethereum.ledger.contract_records import ContractRecord, read_records
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.network import Network
 
 #: ERC-20, ERC-721, ERC-1155 and ERC-1967, OpenZeppelin's access control, and the storage contracts of tutorials
 _METHODS = (
@@ -66,60 +76,71 @@ _EVENTS = (
 
 
 @cache
-def _index_signatures() -> tuple[Mapping[str, str], Mapping[str, str]]:
-    """Methods by selector and events by topic, both as hexadecimal digits with ``0x``."""
-    from eth_hash.auto import keccak
-
-    methods = {f"0x{keccak(signature.encode())[:4].hex()}": signature for signature in _METHODS}
-    events = {f"0x{keccak(signature.encode()).hex()}": signature for signature in _EVENTS}
-    return methods, events
-
-
-def describe_call(data: str) -> tuple[str, tuple[str, ...]]:
-    """The method that a transaction's input calls, and its arguments where their types are simple.
-
-    An unknown method is its selector, such as ``0xa9059cbb``.
-    """
-    selector = data[:10].lower()
-    signature = _index_signatures()[0].get(selector, selector)
-    return signature, _decode_words(_list_types(signature), _split_words(data[10:]))
+def _list_well_known() -> tuple[Entry, ...]:
+    """Their ABI. These events index their first parameters; how many depends on the standard."""
+    entries: list[Entry] = []
+    for signature in (*_METHODS, *_EVENTS):
+        name, _, parameters = signature.rstrip(")").partition("(")
+        types = parameters.split(",") if parameters else []
+        is_event = signature in _EVENTS
+        for indexed in range(len(types) + 1 if is_event else 1):
+            inputs = [{"type": kind, "indexed": position < indexed} for position, kind in enumerate(types)]
+            entries.append({"type": "event" if is_event else "function", "name": name, "inputs": inputs})
+    return tuple(entries)
 
 
-def describe_event(topics: Sequence[str], data: str) -> str:
-    """An event in one line. Well-known ones have their arguments if the contract indexes them first."""
-    if not topics:
-        return "event without a name"
-    signature = _index_signatures()[1].get(topics[0].lower())
-    if signature is None:
-        return f"event {topics[0]}"
-    words = [*(topic.removeprefix("0x") for topic in topics[1:]), *_split_words(data.removeprefix("0x"))]
-    arguments = _decode_words(_list_types(signature), words)
-    return f"{signature.partition('(')[0]}({', '.join(arguments)})" if arguments else signature
+class KnownContracts:
+    """What is known about the contracts of a ledger."""
 
+    def __init__(self, records: Sequence[ContractRecord] = ()) -> None:
+        self._asked: set[str] = set()
+        self._take(records)
 
-def _list_types(signature: str) -> list[str]:
-    return [kind for kind in signature.partition("(")[2].rstrip(")").split(",") if kind]
+    def _take(self, records: Sequence[ContractRecord]) -> None:
+        self._records = {record.address: record for record in records}
+        self._abis: dict[str, Abi] = {}
 
+    async def look_up(self, network: Network, access: LedgerAccess, addresses: Iterable[str]) -> None:
+        """Read the records again if one of these contracts is new. Without the permission, only well-known names appear."""
+        if new_addresses := {address.lower() for address in addresses} - self._asked - self._records.keys():
+            self._asked |= new_addresses
+            with suppress(BevelError):
+                self._take(await read_records(network, access))
 
-def _split_words(digits: str) -> list[str]:
-    """The words of 32 bytes in encoded arguments."""
-    return re.findall("[0-9a-fA-F]{64}", digits)
+    def find_name(self, address: str) -> str:
+        """The recorded name of a contract, or empty."""
+        record = self._records.get(address.lower())
+        return "" if record is None else record.name
 
+    def find_abi(self, address: str) -> Abi:
+        """A contract's own entries, then all others: it can be a proxy, or pass on the errors of another contract."""
+        name = address.lower() if address.lower() in self._records else ""
+        if name not in self._abis:
+            records = sorted(self._records.values(), key=lambda record: record.address != name)
+            self._abis[name] = Abi([*(entry for record in records for entry in record.abi), *_list_well_known()])
+        return self._abis[name]
 
-def _decode_words(types: Sequence[str], words: Sequence[str]) -> tuple[str, ...]:
-    """The arguments as text. Empty if a type has no fixed length or words are missing."""
-    if len(words) < len(types):
-        return ()
-    arguments = []
-    for kind, word in zip(types, words, strict=False):
-        if kind == "address":
-            arguments.append(f"0x{word[24:]}")
-        elif kind.startswith("uint") and "[" not in kind:
-            arguments.append(str(int(word, 16)))
-        elif kind == "bool":
-            arguments.append("true" if int(word, 16) else "false")
-        elif kind == "bytes32":
-            arguments.append(f"0x{word}")
-        else:
-            return ()
-    return tuple(arguments)
+    def describe_call(self, address: str, data: str) -> tuple[str, tuple[str, ...]]:
+        """The signature of the method that a transaction's input calls, and its arguments.
+
+        An unknown method is its selector, such as ``0xa9059cbb``.
+        """
+        entry = self.find_abi(address).find_entry("function", parse_hex(data[:10]))
+        if entry is None:
+            return data[:10].lower(), ()
+        parameters = entry.get("inputs", ())
+        try:
+            values = decode_values(parameters, parse_hex(data[10:]))
+        except ValueError:
+            return format_signature(entry), ()
+        labels = [f"{parameter['name']}: " if parameter.get("name") else "" for parameter in parameters]
+        return format_signature(entry), tuple(
+            label + format_value(value)[:1000] for label, value in zip(labels, values, strict=True)
+        )
+
+    def describe_event(self, address: str, topics: Sequence[str], data: str) -> str:
+        """An event in one line."""
+        event = self.find_abi(address).decode_event(topics, data)
+        if event is not None:
+            return format_call(event.name, event.values)[:1000]
+        return f"event {topics[0]}" if topics else "event without a name"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import AsyncGenerator, Iterator, Sequence
 from contextlib import aclosing
 from dataclasses import replace
@@ -16,12 +17,16 @@ from bevel_tui.platforms.common.ledger_pods import (
     make_height,
     read_texts,
 )
+from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.ledger.ledger_proposers import Proposers
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import BATCH
 from bevel_tui.platforms.ethereum.ledger.ledger_script import ROLE
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
 from bevel_tui.records.shell import read_script
+
+#: an address in a block or a receipt that may be a contract
+_CONTRACT = re.compile(r'"(?:to|contractAddress)": ?"(0x[0-9a-fA-F]{40})"')
 
 
 async def follow_in_pods(
@@ -53,13 +58,15 @@ async def _follow_cluster(
         "BATCH": str(BATCH),
         **describe_query(query, entry),
     }
-    report = _PodReport(nodes, proposers)
+    known = KnownContracts()
+    report = _PodReport(nodes, proposers, known)
     while True:
         command = build_command(network, nodes, ROLE, read_script(__file__, "ledger_script.sh"), environment)
         async with aclosing(read_texts(access, command)) as texts:
             async for kind, argument, text in texts:
                 if kind == "block":
                     environment["NEXT"] = str(int(argument) + 1)
+                await known.look_up(network, access, _CONTRACT.findall(text))
                 for read_entry in report.take(kind, argument, text):
                     yield read_entry
         if not query.follow:
@@ -70,8 +77,8 @@ async def _follow_cluster(
 class _PodReport:
     """Turns what the pod says into heights and blocks. A node's failure to send a block is the problem of its height."""
 
-    def __init__(self, nodes: Sequence[LedgerNode], proposers: Proposers) -> None:
-        self._nodes, self._proposers = nodes, proposers
+    def __init__(self, nodes: Sequence[LedgerNode], proposers: Proposers, known: KnownContracts) -> None:
+        self._nodes, self._proposers, self._known = nodes, proposers, known
         #: the last yielded height, by the index of the node
         self._heights: dict[int, NodeHeight] = {}
         #: the index of the node that sends blocks
@@ -107,7 +114,7 @@ class _PodReport:
                 receipts |= {
                     receipt["transactionHash"]: receipt for answer in answers if (receipt := answer.get("result"))
                 }
-            block = self._proposers.build_block(_parse_result(text), receipts)
+            block = self._proposers.build_block(_parse_result(text), receipts, self._known)
         except (ValueError, KeyError, TypeError, AttributeError):
             problem = f"block {number} cannot be read: the answer is incomplete, or has an unknown format"
         else:

@@ -12,6 +12,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     recover_clique_signer,
     recover_istanbul_signer,
 )
+from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.records.ledger import LedgerBlock
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
@@ -39,7 +40,9 @@ class Proposers:
         elif re.fullmatch(r"0x[0-9a-fA-F]{40}", str(identity)):
             self._validators[str(identity).lower()] = endpoint
 
-    def build_block(self, block: Mapping[str, Any], receipts: Mapping[str, Mapping[str, Any]]) -> LedgerBlock:
+    def build_block(
+        self, block: Mapping[str, Any], receipts: Mapping[str, Mapping[str, Any]], known: KnownContracts
+    ) -> LedgerBlock:
         """The block with its proposer. `receipts` are by hash of the transaction.
 
         Raises ValueError, KeyError or TypeError for other JSON.
@@ -50,6 +53,7 @@ class Proposers:
             block,
             receipts,
             quorum=self._is_quorum,
+            known=known,
             proposer=address if validator is None else validator.release,
             organization="" if validator is None else validator.organization,
         )

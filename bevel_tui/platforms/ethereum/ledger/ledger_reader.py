@@ -11,10 +11,16 @@ import re
 from collections.abc import AsyncGenerator, Iterator, Mapping, Sequence
 from contextlib import aclosing, contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode, LedgerUnreadable, find_first_block
-from bevel_tui.platforms.ethereum.ledger.ledger_entries import parse_quantity, parse_transaction
+from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
+    list_contract_addresses,
+    parse_quantity,
+    parse_transaction,
+)
+from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.platforms.ethereum.ledger.ledger_proposers import Proposers
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import allow_long_answers, request_batch
@@ -46,7 +52,7 @@ async def follow(
             async for entry in entries:
                 yield entry
         return
-    chain = Chain(network, nodes)
+    chain = Chain(network, access, nodes)
     cursor = _Cursor(chain, query)
     heights: dict[str, NodeHeight] = {}
     answering: list[tuple[LedgerNode, NodeHeight]] = []
@@ -125,7 +131,7 @@ async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
     """The block with this number or hash, or the transaction with this hash. Raises LedgerUnreadable."""
-    chain = Chain(network, await access.nodes("json-rpc"))
+    chain = Chain(network, access, await access.nodes("json-rpc"))
     if not re.fullmatch(r"\d+|0x[0-9a-fA-F]{64}", name):
         return None
     if all(node.target is None for node in chain.nodes):
@@ -170,7 +176,9 @@ async def _read_in_pod(
 class Chain:
     """Reads the blocks of one chain, and names their proposers."""
 
-    def __init__(self, network: Network, nodes: Sequence[LedgerNode]) -> None:
+    def __init__(self, network: Network, access: LedgerAccess, nodes: Sequence[LedgerNode]) -> None:
+        self._known = KnownContracts()
+        self._look_up = partial(self._known.look_up, network, access)
         self.nodes = nodes
         self.is_quorum = network.platform.type == "quorum"
         self.proposers = Proposers(network)
@@ -210,7 +218,8 @@ class Chain:
         with _parsing(node):
             if not transaction or not transaction.get("blockNumber"):
                 return None
-            return parse_transaction(transaction, receipt, quorum=self.is_quorum)
+            await self._look_up(list_contract_addresses([transaction], [receipt or {}]))
+            return parse_transaction(transaction, receipt, quorum=self.is_quorum, known=self._known)
 
     async def complete_block(self, node: LedgerNode, block: Mapping[str, Any]) -> LedgerBlock:
         """The block with the results of its transactions and its proposer. Raises ProbeError."""
@@ -219,7 +228,8 @@ class Chain:
             requests = [("eth_getTransactionReceipt", [name]) for name in hashes]
             results = await request_batch(allow_long_answers(node), requests)
             receipts = {name: receipt for name, receipt in zip(hashes, results, strict=True) if receipt}
-            return self.proposers.build_block(block, receipts)
+            await self._look_up(list_contract_addresses(block["transactions"], receipts.values()))
+            return self.proposers.build_block(block, receipts, self._known)
 
     async def meet_node(self, node: LedgerNode) -> AsyncGenerator[tuple[LedgerNode, NodeHeight]]:
         """Yield the height of a node once, after it has told its key."""

@@ -47,7 +47,7 @@ async def request_batch(node: LedgerNode, requests: Sequence[Request], *, requir
     size = BATCH
     while batch := requests[len(results) : len(results) + size]:
         try:
-            answers = await _send_batch(node, batch)
+            answers = await send_batch(node, batch)
         except (ResponseTooLongError, BatchRefusedError):
             if len(batch) == 1:
                 raise
@@ -65,7 +65,7 @@ def _describe_error(answer: Mapping[str, Any]) -> str:
     return f"{error.get('message')} ({error.get('code')})" if isinstance(error, Mapping) else "no answer"
 
 
-async def _send_batch(node: LedgerNode, batch: Sequence[Request]) -> list[Mapping[str, Any]]:
+async def send_batch(node: LedgerNode, batch: Sequence[Request]) -> list[Mapping[str, Any]]:
     """The answer to each request; empty if the node has left it out. Raises ProbeError."""
     if node.target is None:
         raise ProbeError("unreachable", f"only pods in {node.endpoint.cluster} can reach {node.endpoint.release}")
@@ -85,6 +85,8 @@ async def _send_batch(node: LedgerNode, batch: Sequence[Request]) -> list[Mappin
         limit=LIMIT,
     )
     must_be_served(response, node.target, phases)
+    if response.status == 401:
+        raise ProbeError("answer", "the node requires a valid token (HTTP 401)")
     try:
         document = json.loads(response.body)
         if isinstance(document, dict) and "jsonrpc" in document and "error" in document:

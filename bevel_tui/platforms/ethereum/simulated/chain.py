@@ -21,7 +21,7 @@ from typing import Any
 from bevel_tui.platforms.common.simulated.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
-from bevel_tui.platforms.ethereum.simulated import managers, transactions
+from bevel_tui.platforms.ethereum.simulated import accounts, managers, transactions
 from bevel_tui.platforms.ethereum.simulated.programs import NodeKey, key_of, parse_integer, validators_of
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.workloads.jobs import is_ready
@@ -280,8 +280,18 @@ class Ledger:
         except (ValueError, TypeError, IndexError):
             raise managers.Refused("Invalid transaction: could not decode RLP") from None
         self.update(node.genesis)
+        is_new = content["hash"] not in self._sent.get(node.chain, {})
+        if is_new and content["from"] != f"0x{node.key.address}":  # a node numbers its own markers
+            self.read_accounts(node, is_pending=True).admit(content, self.chain_id(node))
         sent = SentTransaction(content, self._identify_volume(node.chain, node))
         return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
+
+    def read_accounts(self, node: Node, *, is_pending: bool) -> accounts.Accounts:
+        """The accounts after a node's newest block, and with `is_pending` after all received transactions."""
+        sent = self._sent.get(node.chain, {})
+        newest = self.block_number(node)
+        contents = [item.content for item in sent.values() if is_pending or (item.place and item.place[1] <= newest)]
+        return accounts.Accounts(_parse_genesis(node.genesis)[0].get("alloc") or {}, contents)
 
     def transaction(self, node: Node, name: str) -> dict[str, Any] | None:
         """A transaction by its hash, with its block. None until the node has that block."""
@@ -452,6 +462,10 @@ def _call_method(ledger: Ledger, node: Node, method: str, params: list[Any]) -> 
         return f"0x{node.key.address}"
     if method == "eth_syncing":
         return False
+    if method in accounts.METHODS:
+        return ledger.read_accounts(node, is_pending="pending" in params).answer(method, params)
+    if method == "eth_feeHistory":
+        return accounts.describe_fee_history(ledger.block_number(node), params)
     if method == "eth_getLogs":
         return []  # simulated contracts emit no events
     if method == "web3_clientVersion":
@@ -527,6 +541,8 @@ def _describe_block(ledger: Ledger, node: Node, number: int, *, full: bool) -> d
         miner="0x" + ("0" * 40 if votes or proposer is None else proposer.address),
         transactions=contents,
     )
+    if "londonBlock" in config:
+        header["baseFeePerGas"] = "0x0"
     if proposer is not None and "clique" in config:
         header["extraData"] = transactions.seal_with_clique(header, proposer)
     if proposer is not None and "ibft" in config:

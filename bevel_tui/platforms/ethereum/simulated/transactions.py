@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bevel_tui.platforms.ethereum.signing import decode, encode, encode_integer
+from bevel_tui.platforms.ethereum.signing import Item, decode, encode
 from bevel_tui.platforms.ethereum.simulated.programs import NodeKey
 
 #: where Besu sends the markers of private transactions (PrivacyParameters.java)
@@ -49,15 +49,18 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
     fields = decode(data[1:] if kind else data)
     *signed, v, r, s = fields
     recovery = int.from_bytes(v, "big")
+    if kind:
+        common["chainId"] = _quantity(signed[0])
     message = (bytes([kind]) if kind else b"") + encode(signed)
     if not kind and recovery >= 35 and recovery not in _PRIVATE_V:
         chain_id = (recovery - 35) // 2
-        message = encode([*signed, encode_integer(chain_id), b"", b""])
+        common["chainId"] = hex(chain_id)
+        message = encode([*signed, chain_id, b"", b""])
         recovery = (recovery - 35) % 2
     elif not kind:
         recovery = (recovery + 1) % 2  # 27 or 28, and 37 or 38
     # fields before the receiver: nonce, gas price, gas; EIP-2930 begins with the chain's id, EIP-1559 has two prices
-    nonce, price, gas = signed[kind > 0], signed[kind + (kind > 0)], signed[2 + kind]
+    nonce, price, gas = signed[kind > 0], signed[1 + kind], signed[2 + kind]
     receiver, value, payload = signed[3 + kind : 6 + kind]
     return {
         **common,
@@ -92,12 +95,15 @@ def _recover_address(message: bytes, recovery: int, r: bytes, s: bytes) -> str:
         raise ValueError(str(error)) from None
 
 
+def find_receiver(transaction: Mapping[str, Any]) -> str:
+    """The address to which a transaction goes, or that of the contract that it creates."""
+    if transaction["to"] is not None:
+        return str(transaction["to"])
+    return "0x" + hash_bytes(encode([bytes.fromhex(transaction["from"][2:]), int(transaction["nonce"], 16)]))[26:]
+
+
 def describe_receipt(transaction: Mapping[str, Any]) -> dict[str, Any]:
     """The receipt of a transaction in a block. Every transaction succeeds, and contracts emit no events."""
-    contract = None
-    if transaction["to"] is None:
-        creator = bytes.fromhex(transaction["from"][2:])
-        contract = "0x" + hash_bytes(encode([creator, encode_integer(int(transaction["nonce"], 16))]))[26:]
     return {
         "transactionHash": transaction["hash"],
         "transactionIndex": transaction["transactionIndex"],
@@ -105,7 +111,7 @@ def describe_receipt(transaction: Mapping[str, Any]) -> dict[str, Any]:
         "blockNumber": transaction["blockNumber"],
         "from": transaction["from"],
         "to": transaction["to"],
-        "contractAddress": contract,
+        "contractAddress": None if transaction["to"] else find_receiver(transaction),
         "cumulativeGasUsed": hex(_TRANSFER_GAS),
         "gasUsed": hex(_TRANSFER_GAS),
         "effectiveGasPrice": transaction["gasPrice"],
@@ -159,9 +165,12 @@ def seal_with_istanbul(header: Mapping[str, Any], key: NodeKey) -> str:
 def _encode_header(header: Mapping[str, Any], extra: bytes) -> bytes:
     texts = ("parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom")
     quantities = ("difficulty", "number", "gasLimit", "gasUsed", "timestamp")
-    fields = [bytes.fromhex(header[name][2:]) for name in texts]
-    fields += [encode_integer(int(header[name], 16)) for name in quantities]
-    return encode([*fields, extra, bytes.fromhex(header["mixHash"][2:]), bytes.fromhex(header["nonce"][2:])])
+    fields: list[Item] = [bytes.fromhex(header[name][2:]) for name in texts]
+    fields += [int(header[name], 16) for name in quantities]
+    fields += [extra, bytes.fromhex(header["mixHash"][2:]), bytes.fromhex(header["nonce"][2:])]
+    if "baseFeePerGas" in header:
+        fields.append(int(header["baseFeePerGas"], 16))
+    return encode(fields)
 
 
 def _sign(message: bytes, key: NodeKey) -> bytes:

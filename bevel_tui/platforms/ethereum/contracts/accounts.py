@@ -1,0 +1,68 @@
+"""The account that signs: the user's own, or one for each organization whose key is in a Secret.
+
+An organization's account is the same in every call, so a contract can have an owner.
+"""
+
+from __future__ import annotations
+
+import base64
+import re
+import secrets
+from typing import TYPE_CHECKING
+
+from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.steps import ObjectRef
+
+if TYPE_CHECKING:
+    from eth_account.signers.local import LocalAccount
+
+SECRET, KEY = "bevel-account", "key"
+
+
+def read_own_account(access: ContractAccess, reference: SecretRef) -> LocalAccount:
+    """The account whose key is in a variable or file. Raises BevelError."""
+    return _parse_key(
+        access.read_secret(reference), f"Variable {reference.env}" if reference.env else f"File {reference.file}"
+    )
+
+
+async def find_account(network: Network, access: ContractAccess, organization: Organization) -> LocalAccount | None:
+    """The organization's account. None if it has sent nothing yet. Raises BevelError."""
+    ref = ObjectRef("v1", "Secret", SECRET, namespace_of(network, organization))
+    secret = await access.get_object(organization.cluster, ref)
+    if secret is None:
+        return None
+    key = base64.b64decode((secret.get("data") or {}).get(KEY, "")).decode(errors="replace")
+    return _parse_key(key, f"Secret {ref.namespace}/{SECRET}")
+
+
+async def ensure_account(network: Network, access: ContractAccess, organization: Organization) -> LocalAccount:
+    """The organization's account, which is created at its first use. Raises BevelError."""
+    while (account := await find_account(network, access, organization)) is None:
+        secret = {
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "metadata": {"name": SECRET, "namespace": namespace_of(network, organization)},
+            "data": {KEY: base64.b64encode(f"0x{secrets.token_hex(32)}".encode()).decode()},
+        }
+        await access.create_object(organization.cluster, secret)
+    return account
+
+
+def _parse_key(text: str, place: str) -> LocalAccount:
+    from eth_account import Account
+    from eth_keys.constants import SECPK1_N
+
+    digits = text.strip().removeprefix("0x")
+    if not re.fullmatch(r"[0-9a-fA-F]{64}", digits) or not 0 < int(digits, 16) < SECPK1_N:
+        raise BevelError(
+            Code.SECRET_UNFIT,
+            f"{place} does not contain a private key.",
+            remedy="A private key has 64 hexadecimal digits.",
+        )
+    account: LocalAccount = Account.from_key(digits)
+    return account

@@ -1,0 +1,140 @@
+"""Compiled contracts, in the files that solc, Foundry and Hardhat write."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from bevel_tui.platforms.ethereum.ledger.abi import Abi, Entry, format_type, parse_hex
+from bevel_tui.records import text_files
+from bevel_tui.records.errors import BevelError, Code
+
+#: bytes of a file; solc's output for a whole project has syntax trees
+_MAX_SIZE = 64 * text_files.MIB
+#: folders with other people's contracts, or with further copies of the artifacts
+_SKIPPED = frozenset({"node_modules", "lib", "cache", "build-info", "broadcast", "ignition"})
+#: names of folders that say nothing about the contract in them
+_OUTPUT_FOLDERS = frozenset({"out", "build", "artifacts", "contracts", "bin", "dist", "target"})
+_COMPILE = (
+    "Compile it first, for example with `solc --bin --abi -o build FILE.sol`, `forge build` or `npx hardhat compile`."
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Artifact:
+    """A contract's ABI, and the hexadecimal code that creates it."""
+
+    name: str
+    abi: Sequence[Entry]
+    code: str
+    path: Path
+
+    @property
+    def constructor(self) -> Entry:
+        """The constructor's entry, also if the contract declares none."""
+        return next((entry for entry in self.abi if entry.get("type") == "constructor"), {"inputs": []})
+
+
+def normalize_name(name: str) -> str:
+    """The form of a contract's name in its record. Users may type it in any case."""
+    return re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")
+
+
+def read_artifact(path: Path, name: str) -> Artifact:
+    """The contract in a file or folder, with its name for calls. `name` also chooses among several. Raises BevelError."""
+    folder_name = path.resolve().name.removesuffix(".sol") if path.is_dir() else ""
+    default_name = "" if folder_name in _OUTPUT_FOLDERS else folder_name
+    try:
+        artifacts = list(_search_folder(path) if path.is_dir() else _read_file(path))
+    except (OSError, text_files.TooLargeError) as error:
+        reason = getattr(error, "strerror", None) or f"it is {error}"
+        raise BevelError(Code.USAGE, f"{path} cannot be read: {reason}.", remedy="Check the path.") from None
+    if not artifacts:
+        raise BevelError(Code.USAGE, f"{path} has no compiled contract with both an ABI and code.", remedy=_COMPILE)
+    wanted = normalize_name(name or default_name)
+    artifacts = [artifact for artifact in artifacts if normalize_name(artifact.name) == wanted] or artifacts
+    if len(artifacts) > 1:
+        raise BevelError(
+            Code.USAGE,
+            f"{path} has {len(artifacts)} compiled contracts.",
+            details=tuple(f"{artifact.name}: {artifact.path}" for artifact in artifacts[:20]),
+            remedy="Choose one with --name, or specify its file.",
+        )
+    (artifact,) = artifacts
+    _require_deployable(artifact)
+    name = wanted or normalize_name(name or artifact.name)
+    if not 0 < len(name) <= 63:
+        raise BevelError(
+            Code.USAGE, "A contract's name needs 1 to 63 letters, digits or hyphens.", remedy="Choose one with --name."
+        )
+    return replace(artifact, name=name)
+
+
+def _require_deployable(artifact: Artifact) -> None:
+    from eth_abi.abi import is_encodable_type
+
+    if "__" in artifact.code:
+        remedy = "Deploy the libraries first, and give their addresses to the compiler (solc and forge: --libraries)."
+        raise BevelError(Code.USAGE, f"Contract {artifact.name} needs libraries that are not linked.", remedy=remedy)
+    try:
+        parse_hex(artifact.code)
+        Abi(artifact.abi)
+        parameters = [item for entry in artifact.abi for key in ("inputs", "outputs") for item in entry.get(key, ())]
+        is_valid = all(is_encodable_type(format_type(parameter)) for parameter in parameters)
+    except (ValueError, KeyError, TypeError, AttributeError):
+        is_valid = False
+    if not is_valid:
+        raise BevelError(
+            Code.USAGE, f"The code or the ABI in {artifact.path} is invalid.", remedy="Compile the contract again."
+        )
+
+
+def _search_folder(folder: Path) -> Iterator[Artifact]:
+    for parent, folders, files in os.walk(folder):
+        folders[:] = sorted(name for name in folders if name not in _SKIPPED and not name.startswith("."))
+        for name in sorted(files):
+            if name.endswith((".json", ".bin")):
+                yield from _read_file(Path(parent, name))
+
+
+def _read_file(path: Path) -> Iterator[Artifact]:
+    """The contracts with code in a file. Interfaces and abstract contracts have none. Raises OSError and TooLargeError."""
+    try:
+        if path.suffix in (".bin", ".abi"):
+            abi = json.loads(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
+            document = {"abi": abi, "bin": text_files.read_text(path.with_suffix(".bin"), _MAX_SIZE)}
+        else:
+            document = json.loads(text_files.read_text(path, _MAX_SIZE))
+        # solcjs names its files FILE_sol_CONTRACT, and Foundry can add the compiler's version
+        for name, contract in _list_contracts(document, path.stem.rpartition("_sol_")[2].partition(".")[0]):
+            code = contract.get("bin") or contract.get("evm", contract).get("bytecode") or ""
+            code = (code["object"] if isinstance(code, Mapping) else code).strip().removeprefix("0x")
+            abi = json.loads(contract["abi"]) if isinstance(contract["abi"], str) else contract["abi"]
+            if code and isinstance(abi, list):
+                yield Artifact(name, abi, code, path)
+    except (
+        ValueError,
+        KeyError,
+        TypeError,
+        AttributeError,
+        RecursionError,
+        FileNotFoundError,
+        text_files.NotTextError,
+    ):
+        return  # projects have many other files
+
+
+def _list_contracts(document: Any, file_name: str) -> Iterator[tuple[str, Any]]:
+    if "abi" in document:
+        yield str(document.get("contractName") or file_name), document
+        return
+    for key, value in document["contracts"].items():
+        if "abi" in value:  # solc --combined-json
+            yield key.rpartition(":")[2], value
+        else:  # solc --standard-json
+            yield from value.items()

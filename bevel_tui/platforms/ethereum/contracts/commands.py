@@ -1,0 +1,322 @@
+"""Deploys and calls contracts on Besu and GoQuorum (`module_protocols.Contracts`).
+
+This machine signs, so no key reaches a node. Requests are checked against the ABI before anything is sent.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.ethereum.contracts import accounts
+from bevel_tui.platforms.ethereum.contracts.artifacts import normalize_name, read_artifact
+from bevel_tui.platforms.ethereum.contracts.node_session import NodeSession, list_nodes, open_session
+from bevel_tui.platforms.ethereum.ledger import abi
+from bevel_tui.platforms.ethereum.ledger.contract_records import (
+    ContractRecord,
+    build_config_map,
+    list_own_organizations,
+    read_records,
+)
+from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
+from bevel_tui.records.contracts import (
+    ClientIdentity,
+    Contract,
+    ContractCall,
+    ContractEvent,
+    ContractFunction,
+    ContractRequest,
+    ContractResult,
+    ContractSource,
+)
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.shell import quoted
+from bevel_tui.records.spelling_suggestions import suggest_word
+
+if TYPE_CHECKING:
+    from eth_account.signers.local import LocalAccount
+
+OPTIONS = frozenset({"key", "value", "address"})
+RUN_CLIENT = "python3 -m venv .venv && .venv/bin/pip install -q -r requirements.txt && .venv/bin/python client.py"
+_SIMULATED = "Simulated clusters run no contract code. They record transactions, but there are no results or events."
+
+
+def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> None:
+    """Contracts are data of the ledger, so the preset does not describe them."""
+
+
+async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
+    """Create a contract and record its name, unless that name already has this code with these arguments."""
+    artifact = read_artifact(source.path, source.name)
+    if source.address and (source.arguments or source.value or not re.fullmatch(r"0x[0-9a-fA-F]{40}", source.address)):
+        remedy = "Specify 0x and 40 hexadecimal digits, and omit the constructor's arguments and --value."
+        raise BevelError(Code.USAGE, "--address only names a contract that is already deployed.", remedy=remedy)
+    data = artifact.code + ("" if source.address else _encode_arguments(artifact.constructor, source).hex())
+    digest = hashlib.sha256(data.encode()).hexdigest()
+    organization = _choose_organization(network, access, source.organization)
+    async with open_session(network, access, organization) as session:
+        records = await _read_present_records(network, session)
+        previous = records.get(artifact.name)
+        record = ContractRecord(
+            name=artifact.name, address="", abi=artifact.abi, genesis=session.genesis, block=0, digest=digest
+        )
+        result = _start_result(session, artifact.name)
+        is_same = (
+            previous is not None and previous.digest == digest and source.address.lower() in ("", previous.address)
+        )
+        if previous is not None and is_same and await _has_code(session, previous.address):
+            record, result = previous, replace(result, changed=False)
+        elif source.address:
+            if not await _has_code(session, source.address):
+                raise BevelError(Code.USAGE, f"There is no contract at {source.address}.", remedy="Check the address.")
+            (newest,) = await session.request(("eth_blockNumber", []))
+            record = replace(record, address=source.address.lower(), block=int(newest, 16))
+        else:
+            account = await _choose_account(network, access, organization, source)
+            message = {"from": account.address, "data": f"0x{data}", "value": hex(source.value)}
+            receipt = await session.transact(
+                account, message, KnownContracts([*records.values(), record]).find_abi(record.address)
+            )
+            record = replace(record, address=receipt["contractAddress"].lower(), block=int(receipt["blockNumber"], 16))
+            result = _add_receipt(result, receipt, KnownContracts([*records.values(), record]))
+    if previous is not None and previous.address != record.address and not result.note:
+        result = replace(result, note=f"The earlier contract of this name keeps its data at {previous.address}.")
+    await _write_record(network, access, record, source)
+    return replace(result, details={"address": record.address, **result.details})
+
+
+async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+    """Send a transaction. A receipt has no return value, so the result is that of the same call just before it."""
+    from eth_account import Account
+
+    organization = _choose_organization(network, access, call.organization)
+    async with open_session(network, access, organization) as session:
+        result = _start_result(session, call.contract, call.function)
+        if not call.contract:
+            stranger = Account.create()
+            receipt = await session.transact(stranger, {"from": stranger.address, "to": stranger.address}, abi.Abi(()))
+            return _add_receipt(replace(result, note=""), receipt, KnownContracts(()))
+        known, record, function, message = await _prepare_call(network, session, call)
+        account = await _choose_account(network, access, organization, call)
+        message["from"] = account.address
+        returned = await _call_function(session, function, message, known.find_abi(record.address))
+        receipt = await session.transact(account, message, known.find_abi(record.address))
+    return _add_receipt(replace(result, result=returned), receipt, known)
+
+
+async def query(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+    """Call a function on the node's latest state. It creates no account, and also works for users who may read no Secrets."""
+    organization = _choose_organization(network, access, call.organization)
+    async with open_session(network, access, organization) as session:
+        known, record, function, message = await _prepare_call(network, session, call)
+        account = None if call.key is None else accounts.read_own_account(access, call.key)
+        with suppress(BevelError):
+            account = account or await accounts.find_account(network, access, organization)
+        if account is not None:
+            message["from"] = account.address
+        returned = await _call_function(session, function, message, known.find_abi(record.address))
+    result = replace(_start_result(session, call.contract, call.function), result=returned)
+    if not (result.note or _is_read_only(function)):
+        result = replace(result, note="A query stores nothing. To change the ledger, use `bevel-tui contract invoke`.")
+    return result
+
+
+async def list_contracts(network: Network, access: ContractAccess) -> Sequence[Contract]:
+    """The recorded contracts. An overloaded function is named by its signature."""
+    contracts = []
+    for record in {record.name: record for record in await read_records(network, access)}.values():
+        entries = _list_functions(record)
+        names = [entry["name"] for entry in entries]
+        functions = tuple(
+            ContractFunction(
+                name=entry["name"] if names.count(entry["name"]) == 1 else abi.format_signature(entry),
+                parameters=abi.describe_parameters(entry),
+                is_read_only=_is_read_only(entry),
+            )
+            for entry in entries
+        )
+        contracts.append(Contract(name=record.name, functions=functions))
+    return contracts
+
+
+async def read_client_files(
+    network: Network, access: ContractAccess, identity: ClientIdentity | None
+) -> Mapping[str, str]:
+    """``client.json`` with the node to use and the contracts, and on request the key of the organization's account."""
+    organization = _choose_organization(network, access, identity.organization if identity else "")
+    records = await read_records(network, access)
+    settings: dict[str, Any] = {
+        "contracts": {record.name: {"address": record.address, "abi": record.abi} for record in records}
+    }
+    for node in (await list_nodes(access, organization))[:1]:
+        settings |= {"organization": organization.name, "node": node.endpoint.release}
+        if node.target is not None and access.is_simulated(organization.cluster):
+            settings["connectTo"] = node.target.dialer.route(node.target.via, node.target.port)
+    files = {}
+    if identity is not None:
+        account = await accounts.ensure_account(network, access, organization)
+        settings["keyFile"] = f"{organization.name}.key"
+        files[settings["keyFile"]] = f"0x{bytes(account.key).hex()}\n"
+    return {"client.json": json.dumps(settings, indent=2) + "\n", **files}
+
+
+def _choose_organization(network: Network, access: ContractAccess, name: str) -> Organization:
+    for organization in list_own_organizations(network, access):
+        if name in ("", organization.name):
+            return organization
+    message = f"The cluster of {name or 'your organizations'} cannot be used."
+    raise BevelError(Code.CLUSTER_UNREACHABLE, message, remedy="To find out why, run `bevel-tui doctor`.")
+
+
+async def _choose_account(
+    network: Network, access: ContractAccess, organization: Organization, request: ContractRequest
+) -> LocalAccount:
+    if request.key is not None:
+        return accounts.read_own_account(access, request.key)
+    return await accounts.ensure_account(network, access, organization)
+
+
+async def _read_present_records(network: Network, session: NodeSession) -> dict[str, ContractRecord]:
+    """The contracts on the node's ledger, by name."""
+    return {
+        record.name: record
+        for record in await read_records(network, session.access)
+        if record.genesis == session.genesis
+    }
+
+
+async def _write_record(
+    network: Network, access: ContractAccess, record: ContractRecord, source: ContractSource
+) -> None:
+    """Store a record in every own namespace that the user may change. Raises BevelError if there is none."""
+    organizations, refusals = list_own_organizations(network, access), []
+    for organization in organizations:
+        try:
+            await access.apply_object(
+                organization.cluster, build_config_map(record, namespace_of(network, organization))
+            )
+        except BevelError as error:
+            refusals.append(error)
+    if len(refusals) == len(organizations):
+        again = f"bevel-tui contract deploy {quoted(source.path)} --name {record.name} --address {record.address}"
+        message = f"The contract is deployed at {record.address}, but its name was not recorded."
+        raise BevelError(refusals[0].code, message, details=(refusals[0].message,), remedy=f"Record it with: {again}")
+
+
+async def _has_code(session: NodeSession, address: str) -> bool:
+    return await session.request(("eth_getCode", [address, "latest"])) != ["0x"]
+
+
+def _list_functions(record: ContractRecord) -> list[abi.Entry]:
+    return [entry for entry in record.abi if entry.get("type", "function") == "function"]
+
+
+def _is_read_only(function: abi.Entry) -> bool:
+    return function.get("stateMutability") in ("view", "pure")
+
+
+async def _prepare_call(
+    network: Network, session: NodeSession, call: ContractCall
+) -> tuple[KnownContracts, ContractRecord, abi.Entry, dict[str, str]]:
+    """All contracts, the called one, its function, and the message without a sender."""
+    from eth_utils.address import to_checksum_address
+
+    records = await _read_present_records(network, session)
+    record = records.get(normalize_name(call.contract))
+    if record is None:
+        message = f"Network {network.name} has no contract named {call.contract}{suggest_word(call.contract, records)}"
+        raise BevelError(Code.USAGE, message, remedy="To deploy a contract, run `bevel-tui contract deploy PATH`.")
+    function = _find_function(record, call)
+    if not await _has_code(session, record.address):
+        message = f"Node {session.node.endpoint.release} does not have contract {record.name} at {record.address}."
+        raise BevelError(
+            Code.CONTRACT_REFUSED,
+            message,
+            remedy="If `bevel-tui ledger` shows that the node is behind, wait. Otherwise, deploy the contract again.",
+        )
+    data = abi.hash_signature(function)[:4] + _encode_arguments(function, call)
+    fields = {"to": to_checksum_address(record.address), "data": f"0x{data.hex()}", "value": hex(call.value)}
+    return KnownContracts(list(records.values())), record, function, fields
+
+
+def _find_function(record: ContractRecord, call: ContractCall) -> abi.Entry:
+    functions = _list_functions(record)
+    named = [entry for entry in functions if call.function in (entry["name"], abi.format_signature(entry))]
+    if not named:
+        suggestion = suggest_word(call.function, (entry["name"] for entry in functions))
+        raise BevelError(
+            Code.USAGE,
+            f"Contract {record.name} has no function {call.function}{suggestion}",
+            remedy="Use a function of the contract's ABI.",
+        )
+    fitting = [entry for entry in named if len(entry.get("inputs", ())) == len(call.arguments)] or named
+    if len(fitting) > 1:
+        signatures = ", ".join(quoted(abi.format_signature(entry)) for entry in fitting)
+        raise BevelError(
+            Code.USAGE,
+            f"Contract {record.name} has several functions {call.function}.",
+            remedy=f"Use one of: {signatures}",
+        )
+    return fitting[0]
+
+
+def _encode_arguments(entry: abi.Entry, request: ContractRequest) -> bytes:
+    name = entry.get("name", "the constructor")
+    if request.value and entry.get("stateMutability") != "payable":
+        raise BevelError(Code.USAGE, f"You cannot send currency to {name}: it is not payable.", remedy="Omit --value.")
+    try:
+        return abi.encode_arguments(entry, request.arguments)
+    except ValueError as error:
+        remedy = f"Nothing was sent. The parameters are: {', '.join(abi.describe_parameters(entry)) or 'none'}."
+        raise BevelError(Code.USAGE, f"Wrong arguments for {name}: {error}.", remedy=remedy) from None
+
+
+async def _call_function(session: NodeSession, function: abi.Entry, message: Mapping[str, str], errors: abi.Abi) -> Any:
+    """What a function returns on the latest state, as JSON data."""
+    if session.access.is_simulated(session.node.endpoint.cluster):
+        return None
+    (returned,) = await session.request(("eth_call", [message, "latest"]), abi=errors)
+    outputs = function.get("outputs", ())
+    try:
+        values = abi.decode_values(outputs, abi.parse_hex(returned))
+    except ValueError:
+        problem = f"The result of {function['name']} does not match the contract's ABI: {str(returned)[:200]}"
+        raise BevelError(
+            Code.CONTRACT_REFUSED, problem, remedy="Use the artifact from which the contract was deployed."
+        ) from None
+    return abi.name_values(outputs, values) if len(values) > 1 else next(iter(values), None)
+
+
+def _start_result(session: NodeSession, contract: str, function: str = "") -> ContractResult:
+    endpoint = session.node.endpoint
+    return ContractResult(
+        contract=normalize_name(contract),
+        function=function,
+        organization=endpoint.organization,
+        cluster=endpoint.cluster,
+        note=_SIMULATED if session.access.is_simulated(endpoint.cluster) else "",
+    )
+
+
+def _add_receipt(result: ContractResult, receipt: Mapping[str, Any], known: KnownContracts) -> ContractResult:
+    events = tuple(
+        known.find_abi(log["address"]).decode_event(log["topics"], log["data"])
+        or ContractEvent(name="unknown", values={name: log[name] for name in ("address", "topics", "data")})
+        for log in receipt.get("logs") or ()
+    )
+    return replace(
+        result,
+        transaction=receipt["transactionHash"],
+        block=int(receipt["blockNumber"], 16),
+        events=events,
+        details={"sender": receipt["from"].lower(), "gas used": str(int(receipt["gasUsed"], 16))},
+    )

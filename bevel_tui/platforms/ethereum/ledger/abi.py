@@ -1,0 +1,236 @@
+"""Calls, results, events and errors of contracts, according to their ABI (Solidity, contract ABI specification). Pure.
+
+eth-abi encodes and decodes. This module converts between its values and JSON data, in which bytes are hexadecimal digits and
+structs are objects.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from bevel_tui.records.contracts import ContractEvent
+
+#: a function, constructor, event or error in an ABI, or one of its parameters
+Entry = Mapping[str, Any]
+
+_STANDARD_ERRORS: tuple[Entry, ...] = (
+    {"type": "error", "name": "Error", "inputs": [{"type": "string"}]},
+    {"type": "error", "name": "Panic", "inputs": [{"type": "uint256"}]},
+)
+#: [Solidity documentation, "Panic via assert and Error via require"]
+_PANICS = {
+    0x01: "an assertion failed",
+    0x11: "arithmetic overflow or underflow",
+    0x12: "division by zero",
+    0x21: "invalid value for an enum",
+    0x31: "pop() of an empty array",
+    0x32: "index out of range",
+    0x41: "too much memory",
+}
+
+
+def format_type(parameter: Entry) -> str:
+    """The type of a parameter as in a signature. A struct is the list of its types."""
+    kind = str(parameter["type"])
+    if kind.startswith("tuple"):
+        return f"({','.join(map(format_type, parameter['components']))}){kind.removeprefix('tuple')}"
+    return kind
+
+
+def format_signature(entry: Entry) -> str:
+    """For example ``transfer(address,uint256)``."""
+    return f"{entry['name']}({','.join(map(format_type, entry.get('inputs', ())))})"
+
+
+def describe_parameters(entry: Entry) -> tuple[str, ...]:
+    """Type and name of each parameter, such as ``uint256 amount``."""
+    return tuple(f"{format_type(item)} {item.get('name', '')}".strip() for item in entry.get("inputs", ()))
+
+
+def hash_signature(entry: Entry) -> bytes:
+    """The first topic of an event. Its first four bytes are the selector of a function or an error."""
+    from eth_hash.auto import keccak
+
+    return keccak(format_signature(entry).encode())
+
+
+def parse_hex(text: object) -> bytes:
+    """Bytes from hexadecimal digits, with or without ``0x``. Raises ValueError."""
+    return bytes.fromhex(str(text).removeprefix("0x"))
+
+
+def encode_arguments(entry: Entry, arguments: Sequence[str]) -> bytes:
+    """Encode arguments as typed on a command line. Arrays and structs are JSON. Raises ValueError with a sentence for users."""
+    from eth_abi.abi import encode
+
+    parameters = entry.get("inputs", ())
+    if len(arguments) != len(parameters):
+        raise ValueError(f"the number of arguments must be {len(parameters)}, not {len(arguments)}")
+    values = []
+    for number, (parameter, text) in enumerate(zip(parameters, arguments, strict=True), 1):
+        try:
+            values.append(_convert_value(parameter, text))
+        except ValueError as error:
+            raise ValueError(f"argument {number} ({describe_parameters(entry)[number - 1]}): {error}") from None
+    return encode([format_type(parameter) for parameter in parameters], values)
+
+
+def _convert_value(parameter: Entry, value: Any) -> Any:
+    """The value for eth-abi from a text, or from a part of a JSON argument. Raises ValueError."""
+    from eth_abi.abi import is_encodable
+
+    kind = str(parameter["type"])
+    if kind.endswith("]"):
+        converted: Any = [_convert_value(_element_of(parameter), item) for item in _parse_list(value, ())]
+    elif kind == "tuple":
+        components = parameter["components"]
+        items = _parse_list(value, [component.get("name", "") for component in components])
+        if len(items) != len(components):
+            raise ValueError(f"the struct needs {len(components)} values")
+        converted = [_convert_value(component, item) for component, item in zip(components, items, strict=True)]
+    else:
+        converted = _convert_text(kind, value if isinstance(value, str) else json.dumps(value))
+    if not is_encodable(format_type(parameter), converted):
+        raise ValueError(f"{json.dumps(value)[:100]} does not fit into {kind}")
+    return converted
+
+
+def _convert_text(kind: str, text: str) -> Any:
+    if kind.startswith(("uint", "int")):
+        if not re.fullmatch(r"-?(0x[0-9a-fA-F]{1,64}|[0-9]{1,78})", text):
+            raise ValueError(f"{text[:100]!r} is not a whole number")
+        return int(text, 16 if "x" in text else 10)
+    if kind == "bool":
+        if text not in ("true", "false"):
+            raise ValueError(f"{text[:100]!r} is neither true nor false")
+        return text == "true"
+    if kind.startswith("bytes"):
+        size = kind.removeprefix("bytes")
+        if not re.fullmatch(f"0x([0-9a-fA-F]{{2}}){{{size or '0,'}}}", text):
+            raise ValueError(f"it needs 0x and {2 * int(size) if size else 'an even number of'} hexadecimal digits")
+        return parse_hex(text)
+    if kind == "address":
+        from eth_utils.address import is_checksum_address
+
+        if not re.fullmatch(r"0x([0-9a-f]{40}|[0-9A-F]{40})", text) and not is_checksum_address(text):
+            raise ValueError(
+                "it needs 0x and 40 hexadecimal digits, whose capital letters match the address's checksum"
+            )
+    text.encode()  # a command line can contain bytes that are not UTF-8
+    return text
+
+
+def _parse_list(value: Any, names: Sequence[str]) -> list[Any]:
+    """The items of a JSON array, or of an object with exactly these `names`."""
+    try:
+        parsed = json.loads(value) if isinstance(value, str) else value
+    except (ValueError, RecursionError):
+        parsed = None
+    if names and isinstance(parsed, dict):
+        if set(parsed) != set(names):
+            raise ValueError(f"the struct has the fields {', '.join(names)}")
+        return [parsed[name] for name in names]
+    if not isinstance(parsed, list):
+        raise ValueError("it needs a JSON array, such as '[1, \"two\"]'")
+    return parsed
+
+
+def _element_of(array: Entry) -> Entry:
+    return {**array, "type": array["type"].rpartition("[")[0]}
+
+
+def decode_values(parameters: Sequence[Entry], data: bytes) -> list[Any]:
+    """The encoded values as JSON data. Raises ValueError if the data does not match the parameters."""
+    from eth_abi.abi import decode
+    from eth_abi.exceptions import DecodingError
+
+    try:
+        values = decode([format_type(parameter) for parameter in parameters], data)
+    except (DecodingError, OverflowError) as error:
+        raise ValueError(str(error)) from None
+    return [_to_json(parameter, value) for parameter, value in zip(parameters, values, strict=True)]
+
+
+def _to_json(parameter: Entry, value: Any) -> Any:
+    if parameter["type"].endswith("]"):
+        return [_to_json(_element_of(parameter), item) for item in value]
+    if parameter["type"] == "tuple":
+        components = parameter["components"]
+        return name_values(components, [_to_json(*pair) for pair in zip(components, value, strict=True)])
+    if isinstance(value, bytes):
+        return f"0x{value.hex()}"
+    if parameter["type"] == "address":
+        return value.lower()
+    return value if isinstance(value, int | str) else str(value)
+
+
+def name_values(parameters: Sequence[Entry], values: Sequence[Any]) -> dict[str, Any] | list[Any]:
+    """The values by the names of their parameters, or as a list if one of them has no name."""
+    names = [str(parameter.get("name") or "") for parameter in parameters]
+    return dict(zip(names, values, strict=True)) if all(names) else list(values)
+
+
+def format_call(name: str, values: Mapping[str, Any] | Iterable[Any]) -> str:
+    """An event or error in one line, such as ``Stored(id: a1, size: 5)``."""
+    if isinstance(values, Mapping):
+        return f"{name}({', '.join(f'{key}: {format_value(value)}' for key, value in values.items())})"
+    return f"{name}({', '.join(map(format_value, values))})"
+
+
+def format_value(value: Any) -> str:
+    """A decoded value in one line. A text has no quotes."""
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
+class Abi:
+    """The functions, events and errors of one or more contracts, by their hashes. An earlier entry hides a later one."""
+
+    def __init__(self, entries: Iterable[Entry]) -> None:
+        self._entries: dict[tuple[str, bytes], list[Entry]] = {}
+        for entry in (*_STANDARD_ERRORS, *entries):
+            kind = entry.get("type", "function")
+            if kind in ("function", "event", "error"):
+                digest = hash_signature(entry)
+                self._entries.setdefault((kind, digest if kind == "event" else digest[:4]), []).append(entry)
+
+    def find_entry(self, kind: str, digest: bytes) -> Entry | None:
+        """The function or error with this selector, or the event with this first topic."""
+        return next(iter(self._entries.get((kind, digest), ())), None)
+
+    def decode_event(self, topics: Sequence[str], data: str) -> ContractEvent | None:
+        """The event in a log. None if it is unknown. Indexed texts, arrays and structs appear as their hashes."""
+        for entry in self._entries.get(("event", parse_hex(topics[0])), ()) if topics else ():
+            parameters = entry.get("inputs", ())
+            indexed = [parameter for parameter in parameters if parameter.get("indexed")]
+            try:
+                from_topics = iter([_decode_topic(*pair) for pair in zip(indexed, topics[1:], strict=True)])
+                from_data = iter(decode_values([p for p in parameters if not p.get("indexed")], parse_hex(data)))
+            except ValueError:
+                continue  # events with one signature can index different parameters
+            values = [next(from_topics if parameter.get("indexed") else from_data) for parameter in parameters]
+            return ContractEvent(name=entry["name"], values=name_values(parameters, values))
+        return None
+
+    def describe_revert(self, reason: str) -> str:
+        """The message, panic or custom error in the data of a revert. Unknown data stays as it is."""
+        try:
+            data = parse_hex(reason)
+            entry = self.find_entry("error", data[:4])
+            if entry is None:
+                return reason
+            values = decode_values(entry.get("inputs", ()), data[4:])
+        except ValueError:
+            return reason
+        if entry is _STANDARD_ERRORS[0]:
+            return str(values[0])
+        if entry is _STANDARD_ERRORS[1]:
+            return f"panic {values[0]:#x}: {_PANICS.get(values[0], 'an internal error')}"
+        return format_call(entry["name"], name_values(entry.get("inputs", ()), values))
+
+
+def _decode_topic(parameter: Entry, topic: str) -> Any:
+    is_hashed = parameter["type"] in ("string", "bytes", "tuple") or parameter["type"].endswith("]")
+    return topic if is_hashed else decode_values([parameter], parse_hex(topic))[0]
