@@ -55,14 +55,17 @@ async def test_new_settings_repeat_only_unfinished_jobs(tmp_path: Path) -> None:
         assert changed == {"one-ca", "orderer1", "peer0", "first"}
 
 
-async def test_budget_is_strict_unless_there_is_one_node(tmp_path: Path) -> None:
+async def test_one_small_node_gets_small_pods_and_no_strict_budget(tmp_path: Path) -> None:
     async with (
         serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as running,
         await KubeClient.connect("east", str(running.kubeconfig)) as client,
     ):
-        _, *other_nodes = await client.list("v1", "Node")
+        only_node, *other_nodes = await client.list("v1", "Node")
         for node in other_nodes:
             await client.delete(ref_of(node))
+        only_node["status"]["allocatable"]["cpu"] = "1"
+        await client.delete(ref_of(only_node))
+        await client.create({**only_node, "metadata": {"name": "laptop"}})
         await deploy(make_fabric(3), running.kubeconfig)
         (lifted,) = await client.list("policy/v1", "PodDisruptionBudget", "one")
         await client.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "second"}})
