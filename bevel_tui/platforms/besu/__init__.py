@@ -45,6 +45,7 @@ PLATFORM = Platform(
         "early_starts": "bevel_tui.platforms.ethereum.early_starts",
         "certificates": "bevel_tui.platforms.ethereum.certificates",
         "checks": "bevel_tui.platforms.ethereum.checks",
+        "contracts": "bevel_tui.platforms.ethereum.contracts.commands",
         "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
         "simulated_services": "bevel_tui.platforms.ethereum.simulated.services",
