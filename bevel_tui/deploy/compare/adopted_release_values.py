@@ -24,6 +24,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.masked_json import is_secret_key
 from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
+from bevel_tui.platforms.common.version_facts import VERSION_PATCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.errors import BevelError, Code
@@ -136,17 +137,18 @@ def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
 def with_values(step: ReleaseStep, found: Running) -> ReleaseStep:
     """Return the step with the values of the installed release, and the preset's values for the determined paths.
 
-    Of all chart patches, only the one that such a value needs is applied, so that nothing else changes.
+    Of all chart patches, only those that such a value needs are applied, so that nothing else changes.
     """
     values: dict[str, Any] = dict(found.given)
     for path in determined_paths(step):
         preset_value = value(step.values, path)
         if not _has_same_value(step.values, found.values, path):
             values = merge_values(values, nest_value(path, preset_value))
+    for_version = [patch for patch in step.patches if patch.startswith(VERSION_PATCH)]
     form = replace(
         step,
         values=values,
-        patches=(POD_PLACEMENT,) if value(values, _PLACEMENT) is not None else (),
+        patches=(*for_version, *((POD_PLACEMENT,) if value(values, _PLACEMENT) is not None else ())),
         produces=(),
         earlier=(),
     )

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.pod_defaults import POD_DEFAULTS
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform
+from bevel_tui.platforms.besu.versions import choose_new_settings
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, share
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 
@@ -12,16 +13,18 @@ PLATFORM = Platform(
     name="besu",
     title="Hyperledger Besu",
     sentence="Ethereum for organizations that know each other. Blocks are final within seconds; applications use JSON-RPC.",
-    needs="four validators in the founding organization (one can fail), one member node per organization",
+    needs="four validators (one can fail), one member node per organization",
     tried_on="real nodes and gateways",
-    maintenance="maintained; the deployed 23.10.2 is not",
+    maintenance="maintained",
     settings=Besu,
+    new_settings=choose_new_settings,
+    settings_not_asked=("evm_version", "gas_limit", "accounts"),
     roles=BesuRoles,
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",
     namespace_suffix="bes",
     pod_defaults=POD_DEFAULTS,
-    proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
+    proposed_nodes=lambda index, count: {"validators": share(4, index, count), "members": 1},
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
     only_in_volumes={"besu-node": {"tessera": "private payloads that no other participant has"}},
     volumes={
@@ -37,7 +40,7 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.besu.rules",
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "simulation": "bevel_tui.platforms.besu.simulated.programs",
-        "chart_patches": "bevel_tui.platforms.ethereum.chart_patches",
+        "chart_patches": "bevel_tui.platforms.besu.chart_patches",
         "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.ethereum.history",
@@ -50,7 +53,7 @@ PLATFORM = Platform(
         "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
         "simulated_services": "bevel_tui.platforms.ethereum.simulated.services",
     },
-    change_charts=("bevel_tui.platforms.ethereum.validator_votes",),
+    change_charts=("bevel_tui.platforms.ethereum.validator_votes", "bevel_tui.platforms.besu.membership_chart"),
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
     narrows_rpc=True,

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from bevel_tui.platforms.besu import planner
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.ethereum.validator_votes import ValidatorPlanner, plan_with_votes
+from bevel_tui.platforms.ethereum.history import list_voters
+from bevel_tui.platforms.ethereum.validator_votes import ValidatorPlanner, plan_with_first_genesis, plan_with_votes
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef, Step
 
 
 def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
-    validators = ValidatorPlanner(plan_steps=planner.steps, locate_address=_locate_address)
+    plan_steps = partial(planner.steps, past=past)
+    validators = ValidatorPlanner(plan_steps=plan_steps, locate_address=_locate_address)
+    if list_voters(past, network):
+        return plan_with_first_genesis(validators, network, past, ports)
     return plan_with_votes(validators, network, past, ports)
 
 

@@ -6,8 +6,14 @@ Names, hooks and inputs are those in hyperledger-besu/charts of Bevel v1.3.0.
 
 from __future__ import annotations
 
+import json
+
+from bevel_tui.platforms.besu import allowlist, versions
+from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
+from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.ethereum import placeholder_charts as ethereum
 from bevel_tui.platforms.ethereum.chart_patches import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.placeholder_charts import (
@@ -21,12 +27,20 @@ from bevel_tui.platforms.ethereum.placeholder_charts import (
 from bevel_tui.platforms.ethereum.placeholder_pods import VERSION, charts
 from bevel_tui.platforms.ethereum.placeholder_tessera_charts import tessera, tls
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile
+from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, init_container, server_container
 from bevel_tui.records.steps import ReleaseStep
 
 __all__ = ["BEHAVIOURS", "VERSION"]
 
-BEHAVIOURS: dict[str, ChartBehaviour] = charts("besu", container=r".+-besu", node_player="besu-node")
+BEHAVIOURS: dict[str, ChartBehaviour] = charts(
+    "besu",
+    container=r".+-besu",
+    node_player="besu-node",
+    further=(
+        init_container(r"besu-genesis-init|besu-node-.+-pre-install-hook", COPY_CONTAINER, 0.1, kind="Job"),
+        server_container(r"besu-node-{release}", allowlist.CONTAINER, 0.1),
+    ),
+)
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
@@ -58,9 +72,11 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
 def _genesis_script(chart: Chart) -> list[str]:
     if chart.on("settings.secondaryGenesis"):
         return ["# Secondary Genesis, config maps are created from local files."]
+    additions = json.dumps(chart.value(ADDITIONS_VALUE))
     return [
         "# Primary Genesis",
         ethereum.genesis_tool(chart),
+        *([f"jq --argjson additions '{additions}'"] if GENESIS_ADDITIONS in chart.step.patches else []),
         "safeWriteSecret besu-node-validator-${i}",
         f"enode://$pubkey@besu-node-validator-$i.{chart.namespace}:30303?discport=0",
     ]
@@ -73,13 +89,18 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     release, namespace = chart.release, chart.namespace
     name = fullname("besu-node", release)
     privacy = chart.on("tessera.enabled")
+    service, node_set = ethereum.service(chart, name), _node_set(chart, name, privacy)
+    if UNREADY_ADDRESSES in chart.step.patches:
+        service["spec"]["publishNotReadyAddresses"] = True
+    if allowlist.PEER_FILTER in chart.step.patches:
+        node_set["spec"]["template"]["spec"]["containers"].append(allowlist.build_filter("// peer_filter.js"))
     objects = [
         shared_charts.storage_class(chart),
         manifest_builders.config_map(f"{name}-besu-config", namespace, {"config.toml": _config_toml(chart, privacy)}),
         ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name)),
         ethereum.key_hook(chart, name, _key_script(chart, name)),
-        ethereum.service(chart, name),
-        _node_set(chart, name, privacy),
+        service,
+        node_set,
         *ethereum.routes(chart, name),
     ]
     if DROP_WS_MAPPING not in chart.step.patches:  # rendered for every provider
@@ -101,22 +122,33 @@ def _make_node(chart: Chart) -> list[MutableObject]:
 _APIS = '["DEBUG","ETH", "ADMIN", "WEB3", "IBFT", "NET", "TRACE", "EEA", "PRIV", "QBFT", "PERM", "TXPOOL"]'
 
 
+def _list_apis(chart: Chart, interface: str) -> str:
+    apis = chart.text(f"node.besu.{interface}.api", _APIS)
+    if versions.NO_PRIVACY_APIS not in chart.step.patches:
+        return apis
+    return json.dumps([api for api in json.loads(apis) if api not in versions.PRIVACY_APIS])
+
+
 def _config_toml(chart: Chart, privacy: bool) -> str:
     lines = [
         'data-path="/data/besu"',
+        *(['data-storage-format="FOREST"'] if versions.FOREST in chart.step.patches else []),
         'genesis-file="/etc/genesis/genesis.json"',
         'node-private-key-file="/keys/nodekey"',
         f"tx-pool-layer-max-capacity={chart.text('node.besu.txPool.maxCapacity', '12')}",
         f"discovery-enabled={chart.text('node.besu.p2p.discovery', 'false')}",
         'static-nodes-file="/config/static/static-nodes.json"',
         "p2p-port=30303",
+        *([allowlist.LOOPBACK_ONLY] if allowlist.PEER_FILTER in chart.step.patches else []),
         "rpc-http-port=8545",
-        f"rpc-http-api={chart.text('node.besu.rpc.api', _APIS)}",
+        f"rpc-http-api={_list_apis(chart, 'rpc')}",
         "rpc-ws-port=8546",
-        f"rpc-ws-api={chart.text('node.besu.ws.api', _APIS)}",
+        f"rpc-ws-api={_list_apis(chart, 'ws')}",
     ]
     if privacy:
         lines.append(f'privacy-url="http://{tessera_name(chart.release)}.{chart.namespace}:9101"')
+        if versions.CURRENT_OPTIONS not in chart.step.patches:
+            lines.append("privacy-onchain-groups-enabled=false")
     return "\n".join(lines) + "\n"
 
 
@@ -144,6 +176,13 @@ def _cleanup_script(chart: Chart, name: str) -> list[str]:
     return script
 
 
+def _start_script(chart: Chart, name: str) -> list[str]:
+    command = "exec /opt/besu/bin/besu --config-file=/etc/besu/config.toml"
+    if versions.CURRENT_OPTIONS in chart.step.patches:
+        return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", command]
+    return [f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]
+
+
 def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
     release = chart.release
     image = f"{chart.text('image.besu.repository', 'hyperledger/besu')}:{chart.text('image.besu.tag', '23.10.2')}"
@@ -154,7 +193,7 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
     besu = manifest_builders.container(
         f"{release}-besu",
         image,
-        script=["exec /opt/besu/bin/besu --config-file=/etc/besu/config.toml"],
+        script=_start_script(chart, name),
         env=environment,
         mounts={
             "besu-keys": "/keys",

@@ -7,16 +7,22 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
-from bevel_tui.platforms.besu import placeholder_charts
+from bevel_tui.platforms.besu import containers, placeholder_charts, versions
+from bevel_tui.platforms.besu.allowlist import PEER_FILTER
+from bevel_tui.platforms.besu.genesis import GENESIS_ADDITIONS, build_additions
+from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.placeholder_charts import BEHAVIOURS, VERSION
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
+from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.chart_patches import DROP_WS_MAPPING, KEYS_ONCE, PEER_RETRY
+from bevel_tui.platforms.ethereum.history import list_voters
+from bevel_tui.platforms.ethereum.names import has_tessera
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_PUBLIC_APIS
 from bevel_tui.records.network import Network, Organization
@@ -45,9 +51,14 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return placeholder_charts.manifests(step)
 
 
-def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
+def steps(network: Network, ports: Ports | None = None, past: Past | None = None) -> tuple[Step, ...]:
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    return _Planner.plan(network, ports)
+    planned = _Planner.plan(network, ports, None if past is None else past.founding)
+    return (*planned, *plan_membership(network, list_voters(past, network), _name_account(network)))
+
+
+def _name_account(network: Network) -> str:
+    return "bevel-auth" if network.vault is None else "vault-auth"
 
 
 #: the JSON-RPC interfaces in the chart's default values, and Clique's [besu-node/values.yaml]
@@ -79,10 +90,22 @@ class _Planner(EthereumPlanner):
         return (*required_files, bootnodes) if self.besu.bootnodes else required_files
 
     def account(self) -> str:
-        return "bevel-auth" if self.network.vault is None else "vault-auth"
+        return _name_account(self.network)
 
     def node_patches(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
         return (*super().node_patches(organization, release), KEYS_ONCE, PEER_RETRY)
+
+    def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
+        additions = build_additions(self.besu)
+        if additions and "rawGenesisConfig" in step.values:
+            values = {**step.values, "rawGenesisConfig": {**step.values["rawGenesisConfig"], "additions": additions}}
+            step = replace(step, values=values, patches=(*step.patches, GENESIS_ADDITIONS))
+        return containers.change_genesis_containers(step) if self.network.has_current_defaults else step
+
+    def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
+        patches = versions.list_patches(self.network, self.founding, has_tessera=has_tessera(self.network, release))
+        step = replace(step, patches=(*step.patches, *patches, *([PEER_FILTER] if self.besu.node_allowlist else [])))
+        return containers.change_node_containers(step) if self.network.has_current_defaults else step
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
         """All earlier forms had the chart's CPU limit and Besu's interval for retries. Neither is a reason to restart a node."""
@@ -123,9 +146,12 @@ class _Planner(EthereumPlanner):
         # the chart does not enable Clique's interface, which is necessary for votes and for the list of signers
         apis = CLIQUE_APIS if besu.consensus == "clique" else None
         if organization.is_closed:
-            apis = json.dumps(BESU_PUBLIC_APIS)
+            is_removed = versions.has_change(versions.read_version(self.network), "no_privacy_apis")
+            apis = json.dumps([api for api in BESU_PUBLIC_APIS if not (is_removed and api in versions.PRIVACY_APIS)])
+        # another spelling would restart a running node
+        repository = "docker.io/hyperledger/besu" if self.network.has_current_defaults else "hyperledger/besu"
         return {
-            "image": {"besu": {"repository": "hyperledger/besu", "tag": besu.version}},
+            "image": {"besu": {"repository": repository, "tag": besu.version}},
             "node": {
                 "removeKeysOnDelete": False,
                 "isBootnode": bootnode,

@@ -1,10 +1,11 @@
-"""Rules for Besu: names that conflict in the charts' hooks."""
+"""Rules for Besu: names that conflict in the charts' hooks, and the genesis."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.ethereum import names as ethereum
@@ -104,4 +105,39 @@ def _report_substring(network: Network, i: int, j: int, release: NamedRelease, v
     )
 
 
-RULES = (*rules.RULES, check_node_counts, check_release_names)
+def check_genesis(network: Network) -> Iterator[Problem]:
+    """The version must have the fork, and an account has one balance."""
+    besu = network.platform
+    if not isinstance(besu, Besu):
+        return
+    version = versions.read_version(network)
+    # an omitted version is known only when the network is planned
+    is_known = version is not None and "version" in besu.model_fields_set
+    forks = versions.list_forks(version, besu.consensus)
+    if besu.evm_version not in forks and (is_known or besu.consensus == "clique"):
+        message = f"Besu {besu.version} with {besu.consensus} has no fork after {forks[-1]}"
+        yield error("fork-unsupported", ("platform", "evm_version"), message)
+    addresses = [account.address.lower() for account in besu.accounts]
+    for index, address in enumerate(addresses):
+        if address in addresses[:index]:
+            yield error("account-twice", ("platform", "accounts", index, "address"), f"{address} is listed twice")
+
+
+def check_allowlist(network: Network) -> Iterator[Problem]:
+    """The allowlist needs the Jobs and containers of bevel-tui in every organization, and a fixed list of peers."""
+    besu, path = network.platform, ("platform", "node_allowlist")
+    if not isinstance(besu, Besu) or not besu.node_allowlist:
+        return
+    if besu.bootnodes:
+        yield error(
+            "allowlist-conflict", path, "with bootnodes, nodes would also connect to the peers that they discover"
+        )
+    if adopted := [organization.name for organization in network.organizations if organization.state == "existing"]:
+        yield error(
+            "allowlist-conflict",
+            path,
+            f"bevel-tui does not change the pods of {', '.join(adopted)}, which it has adopted",
+        )
+
+
+RULES = (*rules.RULES, check_node_counts, check_release_names, check_genesis, check_allowlist)

@@ -1,4 +1,4 @@
-"""Versions of a node that Bevel's chart can start. Each platform has one table of limits for each chart.
+"""Versions of a node that Bevel's chart can start. `versions.toml` has the limits of each platform.
 
 A node ends at once when it gets an option that it does not have.
 """

@@ -10,26 +10,17 @@ from bevel_tui.platforms.common import certificate_names
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.supported_node_versions import (
     CANNOT_START,
-    Limit,
     find_obstacle,
     parse_version,
     report_obstacle,
 )
+from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
 
-#: [corda-node/templates/statefulset-node.yaml; Corda: upgrade guide from 4.11 to 4.12]
-CORDA_NODE = (
-    Limit(
-        "last",
-        (4, 11),
-        "it runs on Java 17, and Bevel's chart configures only Java 8 to trust the doorman and network map certificates",
-        only_with="gateway",
-    ),
-)
 #: attributes of a legal name, with the most characters. Corda requires less than 64 (CordaX500Name); openssl limits O
 #: (RFC 5280, ub-organization-name)
 LENGTHS = {"CN": 63, "OU": 63, "O": 64, "L": 63, "ST": 63, "C": 2}
@@ -156,7 +147,9 @@ def check_version(network: Network) -> Iterator[Problem]:
         yield error(CANNOT_START, ("platform", "version"), reason)
     else:
         choices = () if network.gateway.type == "none" else ("gateway",)
-        yield from report_obstacle(network, "Corda", find_obstacle(CORDA_NODE, network.platform.version, *choices))
+        yield from report_obstacle(
+            network, "Corda", find_obstacle(read_limits("corda"), network.platform.version, *choices)
+        )
 
 
 def check_certificate_names(network: Network) -> Iterator[Problem]:

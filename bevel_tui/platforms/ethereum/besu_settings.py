@@ -2,12 +2,25 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, Literal, get_args
 
 from pydantic import Field
 
 from bevel_tui.records.fields import Model, SecretRef
-from bevel_tui.records.network import PlatformSettings
+from bevel_tui.records.network import Network, PlatformSettings
+
+EvmVersion = Literal["london", "shanghai", "cancun", "prague", "osaka"]
+#: the oldest first
+FORKS: tuple[str, ...] = get_args(EvmVersion)
+
+
+class FundedAccount(Model):
+    """An account that has ether from the genesis."""
+
+    address: Annotated[str, Field(pattern=r"^0x[0-9a-fA-F]{40}$")] = Field(
+        description="The account's address, in quotes.", examples=["0x00000000000000000000000000000000000000a1"]
+    )
+    ether: Annotated[int, Field(ge=1, le=10**15)] = Field(1_000_000, description="The account's balance, in ether.")
 
 
 class Besu(PlatformSettings):
@@ -16,7 +29,8 @@ class Besu(PlatformSettings):
     type: Literal["besu"]
     version: Annotated[str, Field(pattern=r"^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")] = Field(
         "23.10.2",
-        description="Image tag for hyperledger/besu. Versions earlier than 23.10.0 do not support all the options that Bevel's chart uses.",
+        description="Image tag for hyperledger/besu, from 23.10.0. If omitted, a running network keeps its version, and a new one gets the "
+        "newest that has its consensus and transaction manager.",
     )
     consensus: Literal["qbft", "ibft2", "clique"] = Field(
         "qbft", description="Consensus protocol that the validators use."
@@ -25,6 +39,17 @@ class Besu(PlatformSettings):
         1337, description="Chain ID, used by wallets and in signed transactions."
     )
     block_period: Annotated[int, Field(ge=1, le=3600)] = Field(10, description="Time between blocks, in seconds.")
+    evm_version: EvmVersion = Field(
+        "london",
+        description="The newest fork in the genesis; compile contracts for it or for an earlier one. If omitted, a running network "
+        "keeps its fork, and a new one gets the newest that its version has.",
+    )
+    gas_limit: Annotated[int, Field(ge=1_000_000, le=0x1FFFFFFFFFFFFF)] | None = Field(
+        None, description="The most gas in one block. Default: practically no limit."
+    )
+    accounts: Annotated[tuple[FundedAccount, ...], Field(max_length=500)] = Field(
+        (), description="Accounts that the genesis funds. Gas is free, so only accounts that transfer ether need it."
+    )
     transaction_manager: Literal["none", "tessera"] = Field(
         "none",
         description="Set to `tessera` to enable private transactions. Each member node then has its own Tessera node.",
@@ -32,17 +57,26 @@ class Besu(PlatformSettings):
     bootnodes: bool = Field(
         False, description="Whether to run bootnodes, which members and validators use to discover each other."
     )
+    node_allowlist: bool = Field(
+        False, description="Whether nodes refuse p2p connections of nodes that are not in this preset."
+    )
     account_password: SecretRef | None = Field(
         None, description="Password for the nodes' accounts and for Tessera's keys. Default: random passwords."
     )
 
+    def choose_probe_image(self, network: Network) -> str | None:
+        """The image of the Jobs. It lacks openssl, which only the checks of Tessera's certificates need."""
+        from bevel_tui.platforms.common.container_changes import TOOLS_IMAGE
+
+        return TOOLS_IMAGE if network.has_current_defaults and self.transaction_manager == "none" else None
+
 
 class BesuRoles(Model):
-    """An organization's Besu nodes. Only the first organization has validators."""
+    """An organization's Besu nodes."""
 
     validators: Annotated[int, Field(ge=0, le=100)] = Field(
         0,
-        description="Number of nodes that create blocks (at most 9). A network with 4 validators tolerates the failure of one validator.",
+        description="Number of nodes that create blocks (at most 9). The first organization needs one. Of 4 validators in a network, one may fail.",
     )
     members: Annotated[int, Field(ge=0, le=100)] = Field(
         1, description="Number of nodes that serve applications (at most 9). These nodes do not create blocks."

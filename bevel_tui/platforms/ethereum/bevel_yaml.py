@@ -7,6 +7,7 @@ from typing import Any
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml, Node, Part, Reading, Writing, format_lookup
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
 from bevel_tui.platforms.common.supported_node_versions import find_obstacle
+from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.names import ethereum_roles
@@ -73,7 +74,7 @@ def _read_version(reading: Reading, part: Part) -> None:
     if not version:
         return
     part.origins["platform", "version"] = node
-    limits = node_versions.LIMITS[platform["type"]]
+    limits = read_limits(platform["type"])
     obstacle = find_obstacle(limits, version, platform.get("consensus", ""), platform.get("transaction_manager", ""))
     if obstacle is None:
         platform["version"] = version
@@ -198,8 +199,14 @@ def write_network(writing: Writing) -> dict[str, Any]:
             )
         if platform.network_id != type(platform).model_fields["network_id"].default:
             writing.lose((*path, "network_id"), "Bevel's playbooks use the chart default")
-    elif platform.bootnodes:
-        writing.lose((*path, "bootnodes"), "Bevel's playbooks do not use bootnodes")
+    else:
+        if platform.bootnodes:
+            writing.lose((*path, "bootnodes"), "Bevel's playbooks do not use bootnodes")
+        if platform.node_allowlist:
+            writing.lose((*path, "node_allowlist"), "Bevel's playbooks admit every node")
+        for field in ("evm_version", "gas_limit", "accounts"):
+            if getattr(platform, field) != Besu.model_fields[field].default:
+                writing.lose((*path, field), "Bevel's playbooks use the chart's genesis")
     if platform.block_period != type(platform).model_fields["block_period"].default:
         writing.lose((*path, "block_period"), "Bevel's playbooks use the chart default")
     if platform.account_password is not None and not any(
@@ -225,6 +232,8 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
     members, validators = writing.named(organization, "member"), writing.named(organization, "validator")
     if organization.subject and not members:
         writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
+    if validators and index:
+        writing.lose(("organizations", index, kind, "validators"), "Bevel's playbooks do not vote for these validators")
     password = getattr(platform, "account_password", None)
     p2p = 30303 if kind == "besu" else 21000
     services: dict[str, Any] = {}

@@ -31,7 +31,7 @@ def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
         )
     old_tag, new_tag = (str(getattr(network.platform, "version", "")) for network in (applied, wanted))
     obstacle = find_refusal(wanted)
-    if old_tag != new_tag and obstacle is not None:
+    if obstacle is not None and (old_tag != new_tag or find_refusal(applied) is None):
         yield Consequence("platform.version", old_tag, new_tag, "never", "", str(obstacle))
 
 

@@ -167,6 +167,7 @@ def _judge_upcheck(where: str, answer: str) -> AnswerVerdict | None:
 
 
 def _find_quorum(network: Network) -> int:
+    """How many validators can begin a ledger from block 0. Only the founder's are in the genesis."""
     consensus = str(getattr(network.platform, "consensus", ""))
     return quorum(ethereum_roles(network, founder(network)).validators, consensus)
 

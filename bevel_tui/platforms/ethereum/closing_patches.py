@@ -21,7 +21,8 @@ printf '%s"password": "%s"%s' "${CONFIG_TMPL%%"$empty"*}" "$PASSWORD" "${CONFIG_
 exec /tessera/bin/tessera --configfile $TESSERA_HOME/crypto/config.json"""
 
 
-def _replace_in(tree: Tree, path: str, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
+def replace_in(tree: Tree, path: str, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
+    """Like `replace_in_templates`, in one template only."""
     template = {path: tree[path]} if path in tree else {}
     return {**tree, **replace_in_templates(template, pattern, new, what=what, times=times)}
 
@@ -38,11 +39,11 @@ def add_proxy(tree: Tree, *, with_token: bool = False) -> Tree:
     """
     if read_metadata(tree)["name"] == "besu-node":
         options = f"--Xrpc-ipc-enabled=true --Xrpc-ipc-path={IPC_PATH} --Xrpc-ipc-apis={','.join(BESU_ALL_APIS)}"
-        tree = _replace_in(tree, _NODE, r"--min-gas-price=0", rf"{options} \g<0>", what="--min-gas-price")
+        tree = replace_in(tree, _NODE, r"--min-gas-price=0", rf"{options} \g<0>", what="--min-gas-price")
     else:
-        tree = _replace_in(tree, _NODE, r"--ipcdisable", f"--ipcpath {IPC_PATH}", what="--ipcdisable")
+        tree = replace_in(tree, _NODE, r"--ipcdisable", f"--ipcpath {IPC_PATH}", what="--ipcdisable")
     mount = _format_items([{"name": "ipc", "mountPath": IPC_FOLDER}])
-    tree = _replace_in(
+    tree = replace_in(
         tree, _NODE, r"^( +)- name: genesis\n +mountPath:", mount + r"\g<0>", what="a mount of the genesis"
     )
     image = "{{ .Values.image.hooks.repository }}:{{ .Values.image.hooks.tag }}"
@@ -50,12 +51,12 @@ def add_proxy(tree: Tree, *, with_token: bool = False) -> Tree:
     proxy = proxy.replace(f'"{_SCRIPT}"', f'{{{{ .Files.Get "{_SCRIPT}" | toJson }}}}')
     # the node stays the first container, which kubectl and bevel-tui choose by default
     last_lines = r"^( +)  livenessProbe:\n(?:\1    .*\n)+"
-    tree = _replace_in(tree, _NODE, last_lines, r"\g<0>" + proxy, what="a liveness probe")
+    tree = replace_in(tree, _NODE, last_lines, r"\g<0>" + proxy, what="a liveness probe")
     volumes = _format_items(rpc_interfaces.build_proxy_volumes(with_token=with_token))
-    tree = _replace_in(tree, _NODE, r"^( +)- name: genesis\n +configMap:", volumes + r"\g<0>", what="a genesis volume")
+    tree = replace_in(tree, _NODE, r"^( +)- name: genesis\n +configMap:", volumes + r"\g<0>", what="a genesis volume")
     ports = rpc_interfaces.list_proxy_ports(with_token=with_token)
     entries = ({"name": name, "port": port, "targetPort": name, "protocol": "TCP"} for name, port in ports.items())
-    tree = _replace_in(
+    tree = replace_in(
         tree, _SERVICE, r"^( +)- name: metrics\n", _format_items(entries) + r"\g<0>", what="a port for metrics"
     )
     return {**tree, _SCRIPT: Path(__file__).with_name("rpc_proxy.js").read_bytes()}
@@ -68,7 +69,7 @@ def add_token_proxy(tree: Tree) -> Tree:
     """
     tree = add_proxy(tree, with_token=True)
     backend = r"^(  service: .*:)\{\{ \.Values\.node\.\w+\.(?:rpc|ws)\.port \}\}$"
-    tree = _replace_in(tree, _SERVICE, backend, rf"\g<1>{TOKEN_PORT}", what="a Mapping for JSON-RPC", times=2)
+    tree = replace_in(tree, _SERVICE, backend, rf"\g<1>{TOKEN_PORT}", what="a Mapping for JSON-RPC", times=2)
     name = f"{{{{ include `{read_metadata(tree)['name']}.fullname` . }}}}"
     hosts = rpc_interfaces.build_tls_hosts(
         name, "{{ .Release.Namespace }}", "{{ .Release.Name }}", "{{ .Values.global.proxy.externalUrlSuffix }}"
@@ -79,7 +80,7 @@ def add_token_proxy(tree: Tree) -> Tree:
 def drop_rpc_routes(tree: Tree) -> Tree:
     """Remove the Mappings for JSON-RPC and WebSocket. [(besu|quorum)-node/templates/node-service.yaml]"""
     mapping = r"^---\napiVersion: .*\nkind: Mapping\n(?:(?: |metadata:|spec:).*\n?)+"
-    return _replace_in(tree, _SERVICE, mapping, "", what="a Mapping", times=2)
+    return replace_in(tree, _SERVICE, mapping, "", what="a Mapping", times=2)
 
 
 def hide_database(tree: Tree) -> Tree:
@@ -113,7 +114,7 @@ def lock_account(tree: Tree) -> Tree:
     unlock = (
         r'\s*\{\{- if hasKey .* "unlock" \}\}\n *--unlock .*\n *\{\{- end \}\}'  # with the blanks after a backslash
     )
-    return _replace_in(tree, _NODE, unlock, "", what="--unlock")
+    return replace_in(tree, _NODE, unlock, "", what="--unlock")
 
 
 #: by the names in release steps

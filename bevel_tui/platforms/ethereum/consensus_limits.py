@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.organizations import founder
+from collections import Counter
+from collections.abc import Iterator
+
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -12,6 +14,11 @@ from bevel_tui.records.network import Network
 EMPTY_BLOCK_PERIOD = 60
 #: seconds until validators first choose another proposer (both genesis charts, requesttimeoutseconds)
 REQUEST_TIMEOUT = 20
+
+
+def count_validators(network: Network) -> int:
+    """The number of validators in all organizations."""
+    return sum(ethereum_roles(network, organization).validators for organization in network.organizations)
 
 
 def idle_period(platform: Besu | Quorum) -> float:
@@ -28,11 +35,28 @@ def longest_pause(network: Network) -> float:
     """
     if not isinstance(network.platform, Besu | Quorum):
         return 0.0
-    validators = ethereum_roles(network, founder(network)).validators
-    failing = max(min((validators - 1) // 3, 2), 0)
+    failing = max(min((count_validators(network) - 1) // 3, 2), 0)
     return idle_period(network.platform) + REQUEST_TIMEOUT * ((1 << failing) - 1)
 
 
 def quorum(validators: int, consensus: str) -> int:
     """The smallest number of `validators` that make blocks without the others."""
     return max(1, validators // 2 + 1 if consensus == "clique" else -(-2 * validators // 3))
+
+
+def describe_cluster_loss(network: Network) -> Iterator[str]:
+    """A note on the clusters whose loss would stop the ledger. None for a network in one cluster."""
+    counts: Counter[str] = Counter()
+    for organization in network.organizations:
+        counts[organization.cluster] += ethereum_roles(network, organization).validators
+    if len(counts) < 2:
+        return
+    total = counts.total()
+    needed = quorum(total, str(getattr(network.platform, "consensus", "")))
+    critical = [f"{cluster} (it has {count})" for cluster, count in counts.items() if total - count < needed]
+    fact = f"Blocks need {needed} of {total} validators, so the ledger"
+    yield (
+        f"{fact} stops with the loss of cluster {' or '.join(critical)}"
+        if critical
+        else f"{fact} survives the loss of any one cluster"
+    )

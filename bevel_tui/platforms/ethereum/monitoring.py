@@ -82,7 +82,9 @@ def build_step(
     if network.monitoring is None or not isinstance(network.platform, Besu | Quorum):
         return None
     roles = [ethereum_roles(network, o) for o in network.organizations]
-    validators = 0 if is_joining(network, organization) else roles[0].validators
+    # no operator of a consortium sees the metrics of all validators
+    has_all_validators = not is_joining(network, organization) and not any(role.validators for role in roles[1:])
+    validators = roles[0].validators if has_all_validators else 0
     ledger = {
         "pause": max(SHORTEST_PAUSE, math.ceil(2 * longest_pause(network))),
         "nodes": sum(role.validators + role.members for role in roles),
@@ -126,7 +128,6 @@ def build_rules(program: Program, values: Mapping[str, Any]) -> list[MutableObje
     if ledger["nodes"] > 1:
         rules.append(alert_rules.build_peers_rule(f"{program.peers}{nodes}"))
     if ledger["validators"] > 1:
-        # only the founder's operator has this rule, because the founder has all validators
         rules.append(alert_rules.build_quorum_rule(values, ledger["quorum"], ledger["validators"]))
     return rules
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Literal
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
-from bevel_tui.platforms.common.organizations import domain_of, namespace_of
+from bevel_tui.platforms.common.organizations import domain_of, is_joining, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, full_name, whole_name, with_preserved_names
 from bevel_tui.platforms.ethereum.besu_settings import BesuRoles
 from bevel_tui.platforms.ethereum.quorum_settings import QuorumRoles
@@ -32,17 +32,17 @@ def ethereum_roles(network: Network, organization: Organization) -> BesuRoles | 
 
 
 def releases_of(
-    charts: str, organization: Organization, roles: BesuRoles | QuorumRoles, *, first: int
+    charts: str, organization: Organization, roles: BesuRoles | QuorumRoles, *, first: int, validator: str = "validator"
 ) -> tuple[NamedRelease, ...]:
-    """Genesis, validators and members. `charts` is the prefix of the charts' names, and `first` the number of the
-    first node."""
+    """Genesis, validators and members. `charts` is the prefix of the charts' names, `first` the number of the
+    first node, and `validator` the prefix of the validators' names."""
 
     def node(name: str, role: Literal["validator", "member"], index: int) -> NamedRelease:
         return NamedRelease(f"{name}-{index + first}", role, f"{charts}-node", index, owns_storage_class=True)
 
     releases = (
         NamedRelease("genesis", "genesis", f"{charts}-genesis"),
-        *(node("validator", "validator", i) for i in range(roles.validators)),
+        *(node(validator, "validator", i) for i in range(roles.validators)),
         *(node(f"member-{organization.name}", "member", i) for i in range(roles.members)),
     )
     return with_preserved_names(organization, releases)
@@ -87,14 +87,15 @@ def enode_addresses(
 ) -> tuple[str, ...]:
     """The addresses after ``enode://<public key>@`` that a Besu node has in static-nodes.json over time.
 
-    A validator first has the address that the genesis Job wrote. The node's own hook replaces it.
+    A validator of the founder first has the address that the genesis Job wrote. The node's own hook replaces it.
     [besu-genesis/templates/genesis-job-init.yaml, besu-node/templates/_helpers.tpl besu-node.enodeURL]
     """
     if release.chart != "besu-node":
         return ()
     namespace = namespace_of(network, organization)
     full = full_name("besu-node", release.name)
-    first = (f"besu-node-{release.name}.{namespace}:30303?discport=0",) if release.role == "validator" else ()
+    is_in_genesis = release.role == "validator" and not is_joining(network, organization)
+    first = (f"besu-node-{release.name}.{namespace}:30303?discport=0",) if is_in_genesis else ()
     if network.gateway.type == "ambassador":
         domain = domain_of(network, organization) or ""
         port = ports[organization.cluster, namespace, release.name]

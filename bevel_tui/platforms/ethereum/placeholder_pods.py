@@ -15,6 +15,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     TOKEN_SECRET,
 )
 from bevel_tui.records.pod_behaviour import (
+    Behaviour,
     ChartBehaviour,
     Consensus,
     ServedPort,
@@ -64,11 +65,14 @@ CONSENSUS = Consensus(
 )
 
 
-def charts(name: str, *, container: str, node_player: str | None = None) -> dict[str, ChartBehaviour]:
+def charts(
+    name: str, *, container: str, node_player: str | None = None, further: tuple[Behaviour, ...] = ()
+) -> dict[str, ChartBehaviour]:
     """The tables of the genesis and node charts of `name` (besu, quorum).
 
     The players of Jobs are called ``<name>-genesis``, ``-node-keys``, ``-node-cleanup``, ``-genesis-cleanup``.
-    `container` is the pattern for the node's container, and `node_player` simulates its start.
+    `container` is the pattern for the node's container, and `node_player` simulates its start. `further` are
+    containers that only this platform's charts have.
     """
     node = rf"{name}-node-(?P<release>.+)"
     return {
@@ -77,6 +81,7 @@ def charts(name: str, *, container: str, node_player: str | None = None) -> dict
             job_container(rf"{name}-genesis-init", r"generate-genesis", 1.5, f"{name}-genesis"),
             job_container(rf"{name}-genesis-cleanup", r"delete-genesis", 0.3, f"{name}-genesis-cleanup"),
             *VAULT_MGMT,
+            *further,
         ),
         f"{name}-node": describe_pods(
             VERSION,
@@ -103,5 +108,6 @@ def charts(name: str, *, container: str, node_player: str | None = None) -> dict
             ),
             *TESSERA,
             *TLS,
+            *further,
         ),
     }

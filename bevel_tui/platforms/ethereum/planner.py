@@ -74,10 +74,11 @@ class FounderFile:
 
 @dataclass(frozen=True)
 class EthereumPlanner(ABC):
-    """Plans one network. `ports`: p2p port by (cluster, namespace, release)."""
+    """Plans one network. `ports`: p2p port by (cluster, namespace, release). `founding` created the ledger."""
 
     network: Network
     ports: Ports
+    founding: Network
 
     #: the platform's name, which is the prefix of its charts' names
     name: ClassVar[str]
@@ -87,11 +88,11 @@ class EthereumPlanner(ABC):
     behaviours: ClassVar[Mapping[str, ChartBehaviour]]
 
     @classmethod
-    def plan(cls, network: Network, ports: Ports | None) -> tuple[Step, ...]:
+    def plan(cls, network: Network, ports: Ports | None, founding: Network | None = None) -> tuple[Step, ...]:
         """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
         if network.platform.type != cls.name:
             raise TypeError(f"not a network of {cls.name}: {network.platform.type}")
-        planner = cls(network, p2p_ports(network) if ports is None else ports)
+        planner = cls(network, p2p_ports(network) if ports is None else ports, founding or network)
         return tuple(step for organization in network.organizations for step in planner.organization(organization))
 
     # ------------------------------------------------------------ differences between the platforms
@@ -128,6 +129,14 @@ class EthereumPlanner(ABC):
     def before(self, organization: Organization, release: NamedRelease) -> tuple[Step, ...]:
         """Steps that must end before a node's release, in addition to the previous release."""
         return ()
+
+    def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
+        """The first release of a namespace with the platform's last changes before the pod policy."""
+        return step
+
+    def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
+        """A node's release with the platform's last changes before the pod policy."""
+        return step
 
     def genesis_patches(self) -> tuple[str, ...]:
         """Patches for the chart of the founder's genesis."""
@@ -284,6 +293,7 @@ class EthereumPlanner(ABC):
             patches=(*(() if handoffs else self.genesis_patches()), *release_steps.common_patches(network)),
             produces=() if handoffs else self.genesis_products(namespace, validators),
         )
+        step = self.adapt_genesis(step)
         if password_secrets:
             step = apply_pod_policy(step, passwords=passwords.list_variables(network, "generate-genesis"))
         finished = release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
@@ -347,8 +357,9 @@ class EthereumPlanner(ABC):
         if organization.is_closed:
             step = self.close_node(organization, release, step)
             return release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
+        step = self.adapt_node(release, step)
         finished = release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
-        earlier = self.earlier_forms(values, finished)
+        earlier = self.earlier_forms(step.values, finished)
         if not self.exposed:
             return replace(finished, earlier=earlier)
         # This correction changes only routes. Older forms stay as they are, because their pods would restart.
@@ -363,7 +374,7 @@ class EthereumPlanner(ABC):
         charts = (release.chart, "tessera") if privacy else (release.chart,)
         hooks = [f"{full_name(chart, release.name)}-keygen" for chart in charts]
         return apply_pod_policy(
-            step,
+            self.adapt_node(release, step),
             token_for=("certificates-init",) if privacy and self.network.vault is not None else (),
             passwords=passwords.list_variables(self.network, *hooks),
         )

@@ -8,6 +8,7 @@ from bevel_tui.platforms.common import certificate_names, organizations
 from bevel_tui.platforms.common.supported_node_versions import report_obstacle
 from bevel_tui.platforms.ethereum import names, node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.network import Network, Organization
@@ -18,9 +19,9 @@ BFT_VALIDATORS = 4
 
 
 def check_validators(network: Network) -> Iterator[Problem]:
-    """Only the first organization can have validators, because the genesis creates their keys only in its namespace.
+    """The genesis needs a validator of the first organization. Bevel requires at least four for GoQuorum.
 
-    Bevel requires at least four for GoQuorum, but not for Besu.
+    Other organizations can have validators only in a Besu network whose organizations with validators bevel-tui deploys.
     """
     platform = network.platform
     if not isinstance(platform, Besu | Quorum):
@@ -34,8 +35,8 @@ def check_validators(network: Network) -> Iterator[Problem]:
             f"the first organization, {organizations.founder(network).name}, creates the network and needs validators: "
             f"without them, no blocks are created (4 validators tolerate one failure)",
         )
-    elif first < BFT_VALIDATORS:
-        reason = f"with {first} validator{'s' if first > 1 else ''}, the network cannot tolerate a validator failure; "
+    elif (total := first if isinstance(platform, Quorum) else count_validators(network)) < BFT_VALIDATORS:
+        reason = f"with {total} validator{'s' if total > 1 else ''}, the network cannot tolerate a validator failure; "
         if isinstance(platform, Quorum):
             yield error(
                 "validators-few", path, f"{reason}Bevel requires at least {BFT_VALIDATORS} in a GoQuorum network"
@@ -47,12 +48,19 @@ def check_validators(network: Network) -> Iterator[Problem]:
                 f"{reason}Byzantine fault tolerance needs at least {BFT_VALIDATORS} (use fewer only for tests)",
             )
     for i, organization in enumerate(network.organizations[1:], start=1):
-        if names.ethereum_roles(network, organization).validators:
+        if not names.ethereum_roles(network, organization).validators:
+            continue
+        path = ("organizations", i, platform.type, "validators")
+        if isinstance(platform, Quorum):
             yield error(
                 "validators-elsewhere",
-                ("organizations", i, platform.type, "validators"),
+                path,
                 "only the first organization can have validators: their keys are created in its namespace, and a "
                 "validator elsewhere would get new keys that the genesis does not contain",
+            )
+        elif "existing" in (organization.state, organizations.founder(network).state):
+            yield error(
+                "validators-elsewhere", path, "in an adopted network, only the first organization can have validators"
             )
 
 

@@ -5,7 +5,8 @@ validator when more than half of the validators have voted for its address, and 
 its node is uninstalled.
 
 Bevel's charts for votes contain a Job each. Their README gives the release the node's name, which is already in use,
-so bevel-tui calls it ``propose-<node>``.
+so bevel-tui calls it ``propose-<node>``. It reaches only the founder's validators. Besu networks with the current defaults,
+or with validators in other organizations, use `besu.membership` instead.
 """
 
 from __future__ import annotations
@@ -166,9 +167,16 @@ class ValidatorPlanner:
 def plan_with_votes(planner: ValidatorPlanner, network: Network, past: Past, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'. `ports`: p2p port by (cluster, namespace,
     release)."""
+    return _add_votes(planner, network, past, plan_with_first_genesis(planner, network, past, ports))
+
+
+def plan_with_first_genesis(planner: ValidatorPlanner, network: Network, past: Past, ports: PortMap) -> list[Step]:
+    """The same steps without votes. The genesis release keeps the validators with which it was installed."""
+    first = founder(network)
+    genesis = release_id(first.cluster, namespace_of(network, first), releases(network, first)[0].name)
     founded = with_validators(network, validators_of(past.founding))
-    original = planner.plan_steps(founded, {**p2p_ports(founded), **ports})
-    return _add_votes(planner, network, past, planner.plan_steps(network, ports), original)
+    original = next(step for step in planner.plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
+    return [original if step.id == genesis else step for step in planner.plan_steps(network, ports)]
 
 
 def with_validators(network: Network, count: int) -> Network:
@@ -179,16 +187,10 @@ def with_validators(network: Network, count: int) -> Network:
     return network.model_copy(update={"organizations": (changed_founder, *network.organizations[1:])})
 
 
-def _add_votes(
-    planner: ValidatorPlanner, network: Network, past: Past, planned: Sequence[Step], founded: Sequence[Step]
-) -> list[Step]:
-    """Change `planned` for a running network: it gets the genesis release of `founded`, with the original validators,
-    and the necessary votes."""
+def _add_votes(planner: ValidatorPlanner, network: Network, past: Past, steps: Sequence[Step]) -> list[Step]:
+    """The steps with the votes that a running network needs."""
     first = founder(network)
     namespace = namespace_of(network, first)
-    genesis = release_id(first.cluster, namespace, releases(network, first)[0].name)
-    original = next(step for step in founded if step.id == genesis)
-    steps = [original if step.id == genesis else step for step in planned]
     founding_count, wanted_count = validators_of(past.founding), validators_of(network)
     names = validator_names(network, max(founding_count, wanted_count, most_validators(past)))
     changed_steps: list[Step] = []

@@ -5,16 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common import organizations
-from bevel_tui.platforms.common.supported_node_versions import Limit, find_obstacle, report_obstacle
+from bevel_tui.platforms.common.supported_node_versions import find_obstacle, report_obstacle
+from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import Problem, error, warning
 
-#: [substrate-node/values.yaml, node.command; dscp-node: Dockerfile of each release]
-SUBSTRATE_NODE = (
-    Limit("first", (3, 0, 0), "Bevel's chart starts the dscp-node program, which has a different name in this version"),
-)
 #: the least number of validators with which the finality gadget (GRANDPA) tolerates a failure
 BFT_VALIDATORS = 4
 #: the runtime's limit: MaxAuthorities of the pallets Aura and GRANDPA in dscp-node, as in Substrate's node template
@@ -80,7 +77,9 @@ def check_members(network: Network) -> Iterator[Problem]:
 def check_version(network: Network) -> Iterator[Problem]:
     """The chart must be able to start the nodes."""
     if isinstance(network.platform, Substrate):
-        yield from report_obstacle(network, "dscp-node", find_obstacle(SUBSTRATE_NODE, network.platform.version))
+        yield from report_obstacle(
+            network, "dscp-node", find_obstacle(read_limits("substrate"), network.platform.version)
+        )
 
 
 def chart_word(network: Network) -> Iterator[Problem]:

@@ -9,6 +9,7 @@ import secrets
 import tomllib
 from typing import Any
 
+from bevel_tui.platforms.besu.simulated import membership, release_refusals
 from bevel_tui.platforms.common.simulated import jobs
 from bevel_tui.platforms.common.simulated.jobs import vault_token
 from bevel_tui.platforms.ethereum.ledger import ledger_script
@@ -30,7 +31,7 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 async def genesis(context: PodContext) -> None:
     """generate-genesis: create genesis, validators' keys and static nodes. A secondary genesis creates nothing."""
     await vault_token(context)
-    if "quorum-genesis-tool" not in context.args:
+    if "--consensus " not in context.args:
         context.log("Secondary Genesis, config maps are created from local files.")
         context.log("Completed ...")
         return
@@ -41,6 +42,8 @@ async def genesis(context: PodContext) -> None:
     count = parse_integer(read_option(context, "validators", "4"), 4)
     keys = [new_key() for _ in range(count)]
     document = _make_genesis(context, consensus, keys)
+    if additions := re.search(r"--argjson additions '([^']*)'", context.args):
+        _merge_objects(document, json.loads(additions[1]))
     context.log("Creating bootnodes configmap in k8s ...")
     await context.write("ConfigMap", "besu-bootnodes", {"bootnodes-json": "[]\n"})
     context.log("Creating genesis configmap in k8s ...")
@@ -87,10 +90,20 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
             "chainId": parse_integer(read_option(context, "chainID", "1337"), 1337),
             "berlinBlock": 0,
             "londonBlock": 0,
+            "zeroBaseFee": True,
             name: bft,
             "contractSizeLimit": 2147483647,
         },
     }
+
+
+def _merge_objects(target: dict[str, Any], additions: dict[str, Any]) -> None:
+    """Merge like jq's operator ``*``."""
+    for key, addition in additions.items():
+        if isinstance(addition, dict) and isinstance(target.get(key), dict):
+            _merge_objects(target[key], addition)
+        else:
+            target[key] = addition
 
 
 def _make_secret_data(key: NodeKey, password: str, address_key: str) -> dict[str, str]:
@@ -232,6 +245,7 @@ def refusal(config: str, genesis: str) -> str | None:
 async def start(context: PodContext) -> None:
     """besu: read the configuration, and fail if it is invalid."""
     problem = refusal(context.text("/etc/besu/config.toml"), context.text("/etc/genesis/genesis.json"))
+    problem = problem or release_refusals.find_refusal(context)
     if problem is not None:
         raise context.fail(f"{problem}\n\nTo display full help:\nbesu [COMMAND] --help")
 
@@ -241,6 +255,8 @@ CONTAINERS = {
     **programs.CONTAINERS,
     f"role {ledger_script.ROLE}": ledger_pod.tell_ledger,
     "besu-node": start,
+    "besu-announce": membership.announce,
+    "besu-admit": membership.admit,
     "besu-genesis": genesis,
     "besu-node-keys": node_keys,
     "besu-node-cleanup": node_cleanup,

@@ -183,7 +183,7 @@ async def propose(context: PodContext) -> None:
         is_patched = "#0x}" in context.args or "candidate" in context.args
         address = f"0x{candidate.removeprefix('0x')}" if is_patched else candidate
         for voter in context.env.get("EXISTING_VALIDATOR_URLS", "").split():
-            reply = _ask_node(context, voter, {"jsonrpc": "2.0", "method": method, "params": [address, join], "id": 1})
+            reply = ask_node(context, voter, {"jsonrpc": "2.0", "method": method, "params": [address, join], "id": 1})
             if reply is None:
                 context.log("curl: (7) Failed to connect")
             elif "result" in reply:
@@ -198,7 +198,7 @@ async def send_transaction(context: PodContext) -> None:
 
     def call(address: str, method: str, parameter: str) -> dict[str, Any]:
         request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": [parameter]}
-        return _ask_node(context, f"http://{address}", request) or {}
+        return ask_node(context, f"http://{address}", request) or {}
 
     env, clock = context.env, context.world.clock
     if env["SENDER"] and "result" not in (reply := call(env["SENDER"], "eth_sendRawTransaction", env["RAW"])):
@@ -220,7 +220,7 @@ def _find_vote_method(context: PodContext) -> str:
     return match.group(1) if match else context.env.get("CONSENSUS_METHOD", "")
 
 
-def _ask_node(context: PodContext, url: str, body: dict[str, Any]) -> dict[str, Any] | None:
+def ask_node(context: PodContext, url: str, body: dict[str, Any]) -> dict[str, Any] | None:
     """The answer of a node inside the cluster. None if there is no answer."""
     parts = urlsplit(url)
     backend = context.find_component(f"{parts.hostname}:{parts.port or 80}")

@@ -1,0 +1,72 @@
+# shellcheck shell=bash
+# Lets an organization's nodes connect to the announced nodes and vote on them, until the validators are those of the preset.
+#   SOURCES       [{variable, hosts}]: the variable with an announcement, and the host of each of its nodes in the preset
+#   KNOWN         the ConfigMap that remembers the nodes, so that those of an organization that has left can be removed
+#   URLS          the organization's nodes
+#   LIST_METHOD   the method that returns the validators
+#   VOTE_METHOD   the method for a vote; empty if the nodes are only connected
+set -uo pipefail
+
+call() {
+  curl -sf -m 30 -H 'Content-Type: application/json' --data-binary @- "$1"
+}
+
+# The preset decides which nodes are wanted. Another operator's announcement only supplies their keys.
+list_nodes() {
+  kubectl get configmap "$KNOWN" --ignore-not-found -o json | jq -sc --argjson sources "$SOURCES" '
+    (.[0].data["nodes.json"] // "[]" | fromjson) as $known
+    | [$sources[] | .hosts as $hosts | $ENV[.variable] | fromjson | unique_by(.name)[]
+       | select(.address | test("^0x[0-9a-f]{40}$")) | {name, address, enode, host: $hosts[.name]}] as $announced
+    | [$announced[] | .host as $host | select($host and (.enode // "" | test("^enode://[0-9a-f]{128}@\($host):[0-9]+[?]discport=0$")))
+       | {name, address, enode, isWanted: true}] as $wanted
+    | ([$sources[].hosts | keys[]] - ($wanted | map(.name))) as $missing
+    | if $missing != [] then error("no organization has announced \($missing | join(", "))") else . end
+    | $wanted + ($known + ($announced | map({name, address})) | map(.isWanted = false))
+    | unique_by(.address)'
+}
+
+read_validators() {
+  for url in $URLS; do
+    printf '{"jsonrpc":"2.0","id":1,"method":"%s","params":["latest"]}' "$LIST_METHOD" | call "$url" | jq -enc 'input.result' 2>/dev/null && return
+  done | grep -m 1 '^\[' || echo null
+}
+
+# A node that leaves stays a peer for as long as it is a validator. While no node answers, no change counts as made.
+mark_pending() {
+  jq -c --argjson validators "$1" --arg votes "$VOTE_METHOD" 'map(.address as $address
+    | .isPending = (if .isWanted and $votes == "" then false else $validators == null or any($validators[]; . == $address) != .isWanted end))' <<<"$nodes"
+}
+
+# The replacement has the version that was read, so Kubernetes refuses it if a hook has changed the list meanwhile.
+store_nodes() {
+  kubectl get configmap besu-peers -o json | jq --argjson nodes "$1" '
+    def key: split("@")[0];
+    ($nodes | map(select(.enode))) as $listed
+    | .data["static-nodes.json"] |= (fromjson | map(select(key | IN($listed[].enode | key) | not))
+      + [$listed[] | select(.isWanted or .isPending).enode] | unique | tojson)' | kubectl replace --validate=false -f - &&
+    kubectl create configmap "$KNOWN" --from-literal=nodes.json="$(jq -c 'map(select(.isWanted or .isPending) | {name, address, enode})' <<<"$1")" \
+      --dry-run=client -o json | kubectl apply --validate=false -f -
+}
+
+# A node forgets peers and votes when it restarts, so they are sent in every pass.
+instruct_nodes() {
+  requests=$(jq -c --arg vote "$VOTE_METHOD" '[.[] |
+      (select(.enode and (.isWanted or (.isPending | not))) | {method: (if .isWanted then "admin_addPeer" else "admin_removePeer" end), params: [.enode]}),
+      (select($vote != "") | {method: $vote, params: [.address, .isWanted]})]
+    | to_entries | map(.value + {jsonrpc: "2.0", id: .key})' <<<"$1")
+  for url in $URLS; do call "$url" <<<"$requests" >/dev/null; done
+}
+
+nodes=$(list_nodes) || exit 1
+stored=""
+while true; do
+  marked=$(mark_pending "$(read_validators)")
+  pending=$(jq -r 'map(select(.isPending) | "\(if .isWanted then "add" else "remove" end) \(.name)") | join(", ")' <<<"$marked")
+  if [ "$marked" != "$stored" ] && store_nodes "$marked"; then
+    stored=$marked
+    echo "${pending:+Waiting until more than half of the validators have voted to }${pending:-The nodes are those of the preset}."
+  fi
+  instruct_nodes "$marked"
+  [ -z "$pending" ] && [ -n "$stored" ] && [ "$marked" = "$stored" ] && exit 0
+  sleep 2
+done

@@ -1,0 +1,28 @@
+# shellcheck shell=bash
+# Writes the addresses and enodes of an organization's nodes into the ConfigMap $ANNOUNCEMENT.
+#   NODES         [{name, host, addressMap, isWanted}]; a node that is not wanted may be gone
+#   SYNCED_URLS   nodes that must have the ledger first, because a validator without it counts as failed
+set -uo pipefail
+
+describe_nodes() {
+  kubectl get configmaps -o json | jq -ec --argjson nodes "$NODES" '
+    (.items | map({(.metadata.name): .data}) | add) as $maps
+    | ($maps["besu-peers"]["static-nodes.json"] | fromjson) as $peers
+    | [$nodes[] | .host as $host | . + {address: $maps[.addressMap].address, enode: ($peers | map(select(contains("@\($host):")))[0])}]
+    | select(all(.address and .enode or (.isWanted | not)))
+    | map(select(.address) | {name, address: ("0x" + (.address | ascii_downcase | ltrimstr("0x"))[:40]), enode})'
+}
+
+has_ledger() {
+  curl -sf -m 10 -H 'Content-Type: application/json' "$1" \
+    -d '[{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]},{"jsonrpc":"2.0","id":2,"method":"eth_syncing","params":[]}]' |
+    jq -en 'input | sort_by(.id) | (.[0].result // "0x0") != "0x0" and .[1].result == false' >/dev/null 2>&1
+}
+
+echo "Waiting for the keys of the nodes."
+until nodes=$(describe_nodes); do sleep 2; done
+for url in $SYNCED_URLS; do
+  echo "Waiting until $url has the ledger. It must reach the p2p ports of the founder's nodes."
+  until has_ledger "$url"; do sleep 1; done
+done
+kubectl create configmap "$ANNOUNCEMENT" --from-literal=nodes.json="$nodes" --dry-run=client -o json | kubectl apply --validate=false -f -

@@ -1,0 +1,54 @@
+"""The containers of Besu's charts with the current defaults: maintained images, any user id, and a readiness probe.
+
+The charts run all Jobs in an image of Bevel's former organization, which exists for amd64 only. The Jobs that make keys
+run in the image of Node.js instead, with `create_keys.js` in the place of quorum-genesis-tool. Tessera's charts stay as they are.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.platforms.common.container_changes import BEVEL_ALPINE, WITH_TOOLS, ContainerChange, change_containers
+from bevel_tui.platforms.common.shared_names import full_name
+from bevel_tui.platforms.common.version_facts import read_image
+from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.records.steps import ReleaseStep
+
+#: names of patches (`chart_patches`)
+OWN_KEY_TOOL, UNREADY_ADDRESSES = "besu-own-key-tool", "besu-unready-addresses"
+
+#: Besu's /readiness needs peers, which the first node lacks, and which a node needs ready Services to find
+_READINESS = {
+    "httpGet": {"path": "/liveness", "port": rpc_interfaces.HTTP_PORT},
+    "periodSeconds": 2,
+    "timeoutSeconds": 5,
+    "failureThreshold": 15,
+}
+
+
+def _with_key_tool(folders: tuple[str, ...] = ()) -> ContainerChange:
+    return replace(WITH_TOOLS, image=read_image("node"), programs=("kubectl", "jq", "curl"), folders=folders)
+
+
+def change_genesis_containers(step: ReleaseStep) -> ReleaseStep:
+    """The first release of a namespace with the current containers."""
+    is_founder = not step.values["settings"]["secondaryGenesis"]
+    changes = {
+        "generate-genesis": _with_key_tool() if is_founder else WITH_TOOLS,
+        "delete-genesis": WITH_TOOLS,
+        BEVEL_ALPINE: WITH_TOOLS,
+    }
+    return change_containers(replace(step, patches=(*step.patches, *([OWN_KEY_TOOL] if is_founder else []))), changes)
+
+
+def change_node_containers(step: ReleaseStep) -> ReleaseStep:
+    """A node's release with the current containers."""
+    name = full_name(step.chart, step.release)
+    changes = {
+        f"{name}-keygen": _with_key_tool(("/generated-config",)),
+        f"{name}-cleanup": WITH_TOOLS,
+        f"{step.release}-besu": ContainerChange(readiness=_READINESS),
+        "volume-permission-besu": ContainerChange(is_removed=True),
+        rpc_interfaces.CONTAINER: ContainerChange(image=read_image("node")),
+    }
+    return change_containers(replace(step, patches=(*step.patches, OWN_KEY_TOOL, UNREADY_ADDRESSES)), changes)

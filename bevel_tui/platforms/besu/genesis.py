@@ -1,0 +1,29 @@
+"""The parts of a genesis that Bevel's chart has no values for. Its Job merges them into the genesis that it creates."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
+
+#: the name of the patch (`chart_patches`), and the value that it reads
+GENESIS_ADDITIONS, ADDITIONS_VALUE = "besu-genesis-additions", "rawGenesisConfig.additions"
+
+_WEI_PER_ETHER = 10**18
+
+
+def build_additions(besu: Besu) -> dict[str, Any]:
+    """The fields of genesis.json that differ from the chart's. Empty for the chart's own genesis."""
+    forks = FORKS[1 : FORKS.index(besu.evm_version) + 1]
+    config: dict[str, Any] = {f"{fork}Time": 0 for fork in forks}
+    if "osaka" in forks:
+        # Osaka would limit a transaction to 16.8 million gas, whatever a block can hold
+        config[besu.consensus] = {"pertxgaslimit": 0}
+    additions = {
+        "config": config,
+        "gasLimit": None if besu.gas_limit is None else hex(besu.gas_limit),
+        "alloc": {
+            account.address.lower(): {"balance": hex(account.ether * _WEI_PER_ETHER)} for account in besu.accounts
+        },
+    }
+    return {field: content for field, content in additions.items() if content}

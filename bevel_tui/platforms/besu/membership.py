@@ -1,0 +1,223 @@
+"""Steps that make the validators and peers of a Besu ledger those of the preset, in whichever cluster they run.
+
+The genesis has only the founder's first validators. Every other node creates its keys in its own namespace, and two
+Jobs in each organization do the rest:
+
+1. ``announce-validators`` waits until the organization's validators have the ledger, and writes their addresses and enodes
+   into a ConfigMap. Handoffs copy it to the other organizations.
+2. ``admit-validators`` enters all validators in the organization's list of peers, so that no cluster depends on the
+   founder's. Then the organization's nodes vote, which they do only for a request from inside their cluster.
+
+Each Job states the whole wanted set and Besu counts the votes, so the organizations need no order and may have
+different operators. With the allowlist, ``announce-nodes`` and ``admit-nodes`` do the same for all nodes, without votes.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Literal
+
+from bevel_tui.platforms.besu import membership_chart
+from bevel_tui.platforms.besu.membership_chart import CHART, NODES_KEY, OWN_VARIABLE, name_variable
+from bevel_tui.platforms.besu.names import releases
+from bevel_tui.platforms.besu.versions import read_settings
+from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.organizations import domain_of, namespace_of
+from bevel_tui.platforms.common.shared_names import full_name
+from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
+from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
+from bevel_tui.platforms.ethereum.validator_votes import METHODS
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step, StepNeed
+
+_LIST_METHODS = {
+    "qbft": "qbft_getValidatorsByBlockNumber",
+    "ibft2": "ibft_getValidatorsByBlockNumber",
+    "clique": "clique_getSigners",
+}
+
+
+def plan_membership(network: Network, most_validators: Mapping[str, int], account: str) -> list[Step]:
+    """The steps of all organizations.
+
+    `most_validators` is the largest number of validators that each organization has had. It is empty while the genesis
+    has all validators. `account` is the ServiceAccount of the namespaces.
+    """
+    steps: list[Step] = []
+    if read_settings(network).node_allowlist:
+        steps += _Round(network, "nodes", most_validators, account).plan()
+    if most_validators:
+        steps += _Round(network, "validators", most_validators, account).plan()
+    return steps
+
+
+@dataclass(frozen=True)
+class _Round:
+    """The announcements of all nodes or of the validators, and their admission."""
+
+    network: Network
+    subject: Literal["nodes", "validators"]
+    most_validators: Mapping[str, int]
+    account: str
+
+    def plan(self) -> list[Step]:
+        organizations = [organization for organization in self.network.organizations if organization.state == "new"]
+        sources = [source for source in organizations if self.subject == "nodes" or source.name in self.most_validators]
+        steps: list[Step] = [self._plan_announcement(source) for source in sources]
+        admissions = []
+        for organization in organizations:
+            handoffs = [self._plan_handoff(source, organization) for source in sources if source is not organization]
+            steps += handoffs
+            admissions.append(self._plan_admission(organization, sources, handoffs))
+        if all(organization.managed for organization in organizations):
+            # only the last one waits for the votes, so that tools can install them one after the other
+            first, *others = admissions
+            last = replace(first, needs=(*first.needs, *(step.id for step in others)))
+            return [*steps, *map(_without_wait, others), last]
+        # Other operators vote when they deploy. But a validator must not be uninstalled before it is voted out.
+        return steps + [
+            admission if self._list_former(organization) else _without_wait(admission)
+            for organization, admission in zip(organizations, admissions, strict=True)
+        ]
+
+    def _list_nodes(self, organization: Organization) -> list[NamedRelease]:
+        return list(releases(self.network, organization)[1:])
+
+    def _list_wanted(self, organization: Organization) -> list[NamedRelease]:
+        return [node for node in self._list_nodes(organization) if self.subject == "nodes" or node.role == "validator"]
+
+    def _list_former(self, organization: Organization) -> list[NamedRelease]:
+        """The validators that an organization has had beyond its present number. They run until they are voted out."""
+        roles = besu_roles(organization)
+        most = roles.model_copy(update={"validators": self.most_validators.get(organization.name, 0), "members": 0})
+        return self._list_nodes(organization.model_copy(update={"besu": most}))[roles.validators :]
+
+    def _name_host(self, organization: Organization, node: NamedRelease) -> str:
+        """The host in a node's enode. [besu-node/templates/_helpers.tpl]"""
+        if self.network.gateway.type == "ambassador":
+            return f"{node.name}.{domain_of(self.network, organization)}"
+        name = full_name(node.chart, node.name)
+        return f"{name}-0.{name}.{namespace_of(self.network, organization)}.svc.cluster.local"
+
+    def _join_urls(self, organization: Organization, nodes: Sequence[NamedRelease]) -> str:
+        namespace = namespace_of(self.network, organization)
+        port = ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT
+        return " ".join(f"http://{full_name(node.chart, node.name)}.{namespace}:{port}" for node in nodes)
+
+    def _identify(self, organization: Organization, release: str) -> str:
+        return release_id(organization.cluster, namespace_of(self.network, organization), release)
+
+    def _list_needs(self, organization: Organization) -> tuple[str, ...]:
+        """With the allowlist, a node has no peers before it is admitted, so the round for all nodes cannot wait for it."""
+        genesis, *nodes = releases(self.network, organization)
+        earlier = [genesis] if self.subject == "nodes" else nodes
+        return (*(self._identify(organization, release.name) for release in earlier), dns_step_id(organization.cluster))
+
+    def _plan_announcement(self, organization: Organization) -> ReleaseStep:
+        wanted = self._list_wanted(organization)
+        nodes = [
+            {
+                "name": node.name,
+                "host": self._name_host(organization, node),
+                "addressMap": f"{full_name(node.chart, node.name)}-address",
+                "isWanted": node in wanted,
+            }
+            for node in (*wanted, *self._list_former(organization))
+        ]
+        environment = {
+            "ANNOUNCEMENT": f"besu-own-{self.subject}",
+            "NODES": json.dumps(nodes),
+            "SYNCED_URLS": self._join_urls(organization, wanted) if self.subject == "validators" else "",
+        }
+        about = f"publish the addresses of the {self.subject} of {organization.name}"
+        step = self._plan_job(organization, "announce", {"environment": environment}, environment["ANNOUNCEMENT"])
+        return _finish(replace(step, about=about))
+
+    def _plan_handoff(self, source: Organization, target: Organization) -> HandoffStep:
+        """Its id has the number of nodes, so that an earlier bundle of another operator does not count."""
+        namespace = namespace_of(self.network, source)
+        return HandoffStep(
+            id=handoff_id(f"{len(self._list_wanted(source))}-{self.subject}", source.name, target.name),
+            cluster=source.cluster,
+            namespace=namespace,
+            organization=source.name,
+            managed=source.managed and target.managed,
+            needs=(self._identify(source, f"announce-{self.subject}"),),
+            estimate=0.2,
+            source=ObjectRef("v1", "ConfigMap", f"besu-own-{self.subject}", namespace),
+            key=NODES_KEY,
+            target_cluster=target.cluster,
+            target_step=self._identify(target, f"admit-{self.subject}"),
+            target_file=f"files/{source.name}.json",
+        )
+
+    def _plan_admission(
+        self, organization: Organization, sources: Sequence[Organization], handoffs: Sequence[HandoffStep]
+    ) -> ReleaseStep:
+        others = [source for source in sources if source is not organization]
+        variables = [(name_variable(index), source) for index, source in enumerate(others)]
+        is_source = len(others) < len(sources)
+        if is_source:
+            variables.append((OWN_VARIABLE, organization))
+        consensus = read_settings(self.network).consensus
+        environment = {
+            "SOURCES": json.dumps([{"variable": name, "hosts": self._map_hosts(source)} for name, source in variables]),
+            "KNOWN": f"besu-known-{self.subject}",
+            "URLS": self._join_urls(organization, [*self._list_nodes(organization), *self._list_former(organization)]),
+            "LIST_METHOD": _LIST_METHODS[consensus],
+            "VOTE_METHOD": METHODS["besu", consensus] if self.subject == "validators" else "",
+        }
+        values = {"environment": environment, "ownAnnouncement": f"besu-own-{self.subject}" if is_source else ""}
+        step = self._plan_job(organization, "admit", values, environment["KNOWN"])
+        own_announcement = (self._identify(organization, f"announce-{self.subject}"),) if is_source else ()
+        # Besu resolves the name of a peer once
+        names = tuple(host for source in others for host in self._map_hosts(source).values())
+        is_exposed = self.network.gateway.type == "ambassador"
+        return _finish(
+            replace(
+                step,
+                needs=(*step.needs, *own_announcement, *(handoff.id for handoff in handoffs)),
+                waits=(StepNeed(dns_step_id(organization.cluster), "resolved", names=names),)
+                if is_exposed and names
+                else (),
+                files=tuple(str(handoff.target_file) for handoff in handoffs),
+                about="connect to the nodes of the preset" if self.subject == "nodes" else "vote on the validators",
+            )
+        )
+
+    def _map_hosts(self, organization: Organization) -> dict[str, str]:
+        return {node.name: self._name_host(organization, node) for node in self._list_wanted(organization)}
+
+    def _plan_job(self, organization: Organization, action: str, values: dict[str, Any], product: str) -> ReleaseStep:
+        network, release = self.network, f"{action}-{self.subject}"
+        namespace = namespace_of(network, organization)
+        placement = shared_chart_values.placement_values(network)
+        global_values = {"serviceAccountName": self.account, **({"placement": placement} if placement else {})}
+        return ReleaseStep(
+            id=self._identify(organization, release),
+            cluster=organization.cluster,
+            namespace=namespace,
+            organization=organization.name,
+            managed=organization.managed,
+            needs=self._list_needs(organization),
+            release=release,
+            chart=CHART,
+            chart_version=membership_chart.VERSION,
+            origin="own",
+            values=shared_chart_values.with_images(network, {"global": global_values, "action": action, **values}),
+            produces=(Produced(ObjectRef("v1", "ConfigMap", product, namespace), (NODES_KEY,)),),
+            rerun=True,
+        )
+
+
+def _finish(step: ReleaseStep) -> ReleaseStep:
+    return release_steps.finish_step(step, membership_chart.manifests(step), membership_chart.behaviours[CHART])
+
+
+def _without_wait(step: ReleaseStep) -> ReleaseStep:
+    """The step ends when its Job has stored the peers. The Job goes on until the votes are counted."""
+    return replace(step, later=tuple(expected.ref for expected in step.expects))

@@ -1,0 +1,58 @@
+"""A chart of bevel-tui with one Job, which announces an organization's nodes or admits those of the network.
+
+`membership` explains the design. The values are the Job's environment, so the Job runs again when they change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from bevel_tui.platforms.common import manifest_builders, shared_charts
+from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.container_changes import TEMPORARY_FOLDER, TOOLS_IMAGE
+from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, describe_pods, job_container
+from bevel_tui.records.shell import read_script
+from bevel_tui.records.steps import ReleaseStep
+
+CHART, VERSION = "besu-membership", "1.0.0"
+#: the data key of an announcement, and of the known nodes
+NODES_KEY = "nodes.json"
+#: the variable with the organization's own announcement
+OWN_VARIABLE = "ANNOUNCED_OWN"
+
+behaviours: Mapping[str, ChartBehaviour] = {
+    CHART: describe_pods(
+        VERSION,
+        job_container(r"announce-(?:validators|nodes)", r"announce", 0.5, "besu-announce"),
+        job_container(r"admit-(?:validators|nodes)", r"admit", 1.0, "besu-admit"),
+    )
+}
+
+
+def name_variable(index: int) -> str:
+    """The variable with the announcement in a release's file of this index."""
+    return f"ANNOUNCED_{index}"
+
+
+def manifests(step: ReleaseStep) -> tuple[Object, ...]:
+    """All objects of the chart. Raises KeyError for another chart."""
+    if step.chart != CHART:
+        raise KeyError(step.chart)
+    chart = Chart(step)
+    action = chart.text("action")
+    environment: list[MutableObject] = manifest_builders.env({"HOME": TEMPORARY_FOLDER, **chart.value("environment")})
+    environment += [{"name": name_variable(index), "value": ChartFile(file)} for index, file in enumerate(step.files)]
+    if own_announcement := chart.text("ownAnnouncement"):
+        source = {"configMapKeyRef": {"name": own_announcement, "key": NODES_KEY}}
+        environment.append({"name": OWN_VARIABLE, "valueFrom": source})
+    container = {
+        **manifest_builders.container(action, TOOLS_IMAGE, env=environment),
+        "command": ["bash", "-c", read_script(__file__, f"{action}_nodes.sh")],
+    }
+    labels = manifest_builders.labels(
+        chart.release, chart.namespace, name=CHART, component=f"{action}-job", part_of=chart.release
+    )
+    template = manifest_builders.pod(labels, chart.account, [container], pull_secret=chart.pull_secret)
+    job = manifest_builders.job(chart.release, chart.namespace, template, backoff=3)
+    return shared_charts.with_placement([job], chart)

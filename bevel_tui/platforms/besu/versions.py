@@ -1,0 +1,82 @@
+"""What follows from the version of Besu: the settings of a new network, and the patches with which Bevel's chart starts it.
+
+Bevel's chart was written for 23.10.2. A version that it starts by itself gets no patch, so that its release stays unchanged.
+"""
+
+from __future__ import annotations
+
+from typing import Any, cast
+
+from bevel_tui.platforms.common import version_facts
+from bevel_tui.platforms.common.supported_node_versions import Version, format_version, parse_version
+from bevel_tui.platforms.common.version_facts import VERSION_PATCH
+from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
+from bevel_tui.platforms.ethereum.node_versions import NEWEST_TAGS
+from bevel_tui.records.network import Network
+
+#: names of patches (`chart_patches`)
+CURRENT_OPTIONS = f"{VERSION_PATCH}besu-options"
+NO_PRIVACY_APIS = f"{VERSION_PATCH}besu-apis"
+FOREST = f"{VERSION_PATCH}besu-forest"
+LEGACY_ENCODING = f"{VERSION_PATCH}besu-legacy-encoding"
+
+PRIVACY_APIS = ("EEA", "PRIV")
+
+
+def read_settings(network: Network) -> Besu:
+    """The platform's settings."""
+    return cast("Besu", network.platform)
+
+
+def read_version(network: Network) -> Version | None:
+    """The version of a resolved network. None for a tag about which nothing is known.
+
+    A tag of the user's own counts as current if the network has the current defaults.
+    """
+    tag = read_settings(network).version
+    version = parse_version(tag)
+    if version is None and (tag in NEWEST_TAGS or network.founded_with_current_defaults):
+        return parse_version(version_facts.read_current("besu"))
+    return version
+
+
+def has_change(version: Version | None, change: str) -> bool:
+    """Whether a version is known to have a change in `versions.toml`."""
+    return version is not None and version >= version_facts.read_since("besu", change)
+
+
+def list_forks(version: Version | None, consensus: str) -> list[str]:
+    """The forks that a genesis for this version can have, the oldest first. Clique ends with London."""
+    return [FORKS[0], *(fork for fork in FORKS[1:] if consensus != "clique" and has_change(version, fork))]
+
+
+def choose_new_settings(network: Network) -> dict[str, Any]:
+    """The newest version that has the network's features, and the newest fork that its version has."""
+    besu = read_settings(network)
+    choices = (besu.consensus, besu.transaction_manager)
+    limits = [limit for limit in version_facts.read_limits("besu") if limit.only_with in choices]
+    last = min((limit.version for limit in limits if limit.side == "last"), default=None)
+    newest = version_facts.read_current("besu") if last is None else format_version(last)
+    version = (parse_version(besu.version) if "version" in besu.model_fields_set else None) or parse_version(newest)
+    # private transactions were not tried with later forks
+    fork = FORKS[0] if besu.transaction_manager == "tessera" else list_forks(version, besu.consensus)[-1]
+    return {"version": newest, "evm_version": fork}
+
+
+def list_patches(network: Network, founding: Network, *, has_tessera: bool) -> tuple[str, ...]:
+    """The patches that a node needs for its version. `founding` created the ledger."""
+    version, founded = read_version(network), read_version(founding)
+    # Besu refuses Bonsai with Tessera
+    needs_forest = has_change(version, "bonsai_default") and (
+        has_tessera or (founded is not None and not has_change(founded, "bonsai_default"))
+    )
+    lacks_options = has_change(version, "no_onchain_groups" if has_tessera else "no_kubernetes_nat")
+    # an export does not know the founding version
+    may_meet_older_validators = not (has_change(founded, "new_bft_encoding") and network.founded_with_current_defaults)
+    patch_conditions = (
+        (CURRENT_OPTIONS, lacks_options),
+        (NO_PRIVACY_APIS, has_change(version, "no_privacy_apis")),
+        (FOREST, needs_forest),
+        (LEGACY_ENCODING, has_change(version, "legacy_bft_encoding") and may_meet_older_validators),
+    )
+    return tuple(name for name, is_needed in patch_conditions if is_needed)
