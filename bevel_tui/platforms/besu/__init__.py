@@ -8,6 +8,14 @@ from bevel_tui.platforms.besu.versions import choose_new_settings
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, share
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
+from bevel_tui.records.network import Network
+
+
+def _list_notes(network: Network) -> tuple[str, ...]:
+    from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
+
+    return tuple(describe_cluster_loss(network))
+
 
 PLATFORM = Platform(
     name="besu",
@@ -16,6 +24,7 @@ PLATFORM = Platform(
     needs="four validators (one can fail), one member node per organization",
     tried_on="real nodes and gateways",
     maintenance="maintained",
+    list_notes=_list_notes,
     settings=Besu,
     new_settings=choose_new_settings,
     settings_not_asked=("evm_version", "gas_limit", "accounts"),
