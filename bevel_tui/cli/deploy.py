@@ -85,6 +85,7 @@ def deploy(preset: str, **options: object) -> int:
 async def _run_deployment(preset: str, options: Deployment) -> int:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.views.next_steps import after, lines
+    from bevel_tui.api.auto_domains import list_version_notes
     from bevel_tui.views.run_panels import without_records
 
     if options.output == "screen" and not shows_screens():
@@ -94,10 +95,12 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
     for source in filter(None, (options.charts, options.gateway_charts)):
         _must_exist(source)
     if not options.sandbox:
+        is_asked = not options.yes and sys.stdin.isatty()
+        version_notes = asyncio.run(list_version_notes(network, options.kubeconfig)) if is_asked else ()
         confirm(
             f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
             yes=options.yes,
-            details=plan.notes,
+            details=tuple(dict.fromkeys((*plan.notes, *version_notes))),
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )
     run_options = RunOptions(

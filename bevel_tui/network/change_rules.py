@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
@@ -72,6 +73,7 @@ TABLE: tuple[GenesisField, ...] = (
 
 def consequences(past: Past, wanted: Network) -> tuple[Consequence, ...]:
     """The destructive effects of a change from `past` to `wanted`. Removed releases are not included."""
+    wanted = resolve_defaults(wanted, past.applied, past.founding)
     fixed = tuple(_find_genesis_changes(past.founding, wanted))
     if any(consequence.path == "platform.type" for consequence in fixed):
         return fixed

@@ -86,7 +86,8 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     diff = operator.diff()
     assert {name for name, row in diff.items() if row["group"] == "add"} == {
         "east/supplychain-bes/validator-5",
-        "east/supplychain-bes/propose-validator-5",
+        "east/supplychain-bes/announce-validators",
+        "east/supplychain-bes/admit-validators",
     }
     before = versions(kubeconfig)
     operator.deploy()
@@ -97,9 +98,9 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert operator.diff() == {}
 
     # a version: all nodes, in place; genesis and volumes stay
-    operator.document["platform"]["version"] = "23.10.3"
+    operator.document["platform"]["version"] = "26.8.1"
     diff = operator.diff()
-    nodes = {name for name in diff if "validator" in name or "member" in name}
+    nodes = {name for name in diff if "validator-" in name or "member" in name}
     assert set(diff) == nodes
     assert {d["path"] for d in diff["east/supplychain-bes/validator-1"]["differences"]} == {"image.besu.tag"}
     before = versions(kubeconfig)
@@ -120,7 +121,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     operator.refused("validator-5", "--allow-destructive")
     diff = operator.diff("--allow-destructive", "validator-5")
     assert diff["east/supplychain-bes/validator-5"]["group"] == "remove"
-    assert diff["east/supplychain-bes/propose-validator-5"]["group"] == "change"
+    assert diff["east/supplychain-bes/admit-validators"]["group"] == "change"
     operator.deploy("--allow-destructive", "validator-5")
     assert validators(kubeconfig) == 4
     left = versions(kubeconfig)

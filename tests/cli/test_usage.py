@@ -67,8 +67,8 @@ def test_presets_that_are_wrong_exit_2(
 
 
 def test_versions_that_cannot_start_are_refused_for_new_networks_only(bevel: Run, tmp_path: Path) -> None:
-    path = preset(tmp_path, PRESET.replace("type: besu", "type: besu, version: 25.8.0"))
-    refused(bevel("plan", "--preset", path), 2, "preset-invalid", "from 23.10.0 to 25.2.2")
+    path = preset(tmp_path, PRESET.replace("type: besu", "type: besu, consensus: clique, version: 26.8.0"))
+    refused(bevel("plan", "--preset", path), 2, "preset-invalid", "from 23.10.0 to 26.2.0")
     assert bevel("export", "--preset", path, "--format", "network-yaml").returncode == 0
 
 

@@ -26,7 +26,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 #: how the section `platform` begins before and after. Fabric has one version without a system channel, so its nodes are
 #: replaced for another reason
 UPGRADES = {
-    "besu-one-cluster": ("platform:\n  version: 23.10.2\n", "platform:\n  version: 24.1.0\n"),
+    "besu-one-cluster": ("platform:\n  version: 23.10.2\n", "platform:\n  version: 26.8.0\n"),
     "quorum-one-cluster": ("platform:\n  version: 23.4.0\n", "platform:\n  version: 24.4.1\n"),
     "indy-one-cluster": ("platform:\n  version: 1.11.0\n", "platform:\n  version: 1.12.6\n"),
     "substrate-one-cluster": ("platform:\n  version: v4.2.2\n", "platform:\n  version: v4.3.1\n"),

@@ -65,8 +65,10 @@ class _Round:
     account: str
 
     def plan(self) -> list[Step]:
-        organizations = [organization for organization in self.network.organizations if organization.state == "new"]
-        sources = [source for source in organizations if self.subject == "nodes" or source.name in self.most_validators]
+        deployed = [organization for organization in self.network.organizations if organization.state == "new"]
+        sources = [source for source in deployed if self.subject == "nodes" or source.name in self.most_validators]
+        # members know the founder's nodes already
+        organizations = deployed if len(sources) > 1 else sources
         steps: list[Step] = [self._plan_announcement(source) for source in sources]
         admissions = []
         for organization in organizations:

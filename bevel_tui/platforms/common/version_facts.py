@@ -33,6 +33,11 @@ def _read_tag(network: Network) -> str:
     return str(getattr(network.platform, "version", ""))
 
 
+def has_releases(platform: str) -> bool:
+    """Whether the file follows the releases of a platform."""
+    return "maintained" in _load_facts().get(platform, {})
+
+
 def read_current(platform: str) -> str:
     """The version of a new network."""
     return str(_load_facts()[platform]["current"])

@@ -14,7 +14,7 @@ from bevel_tui.network.bevel_yaml.write import write_network_yaml
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
 from bevel_tui.platforms.common.supported_node_versions import find_obstacle
-from bevel_tui.platforms.ethereum import node_versions
+from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.records.errors import BevelError
 
 
@@ -96,12 +96,12 @@ def test_versions_that_the_charts_cannot_start() -> None:
     network, notes = imported(besu(version="22.10.2"))
     assert network.platform.version == "23.10.2"  # type: ignore[union-attr]
     assert any("tx-pool-layer-max-capacity" in note for note in notes["changed"])
-    (told,) = obstacles(besu(version="25.8.0"))
-    assert "network.version" in told and "--Xnat-kube-service-name" in told and "25.2.2" in told
+    assert imported(besu(version="25.8.0"))[0].platform.version == "25.8.0"  # type: ignore[union-attr]
     tessera = {"consensus": "qbft", "transaction_manager": "tessera"}
-    assert "24.1.0" in obstacles(besu(version="24.12.2", config=tessera))[0]
-    assert "21.7.0" in str(find_obstacle(node_versions.QUORUM_NODE, "21.4.2", "qbft"))
-    assert find_obstacle(node_versions.QUORUM_NODE, "21.4.2", "ibft") is None
+    (told,) = obstacles(besu(version="25.8.0", config=tessera))
+    assert "network.version" in told and "25.5.0" in told
+    assert "21.7.0" in str(find_obstacle(read_limits("quorum"), "21.4.2", "qbft"))
+    assert find_obstacle(read_limits("quorum"), "21.4.2", "ibft") is None
 
 
 def test_contexts_of_digits_keep_their_zeros() -> None:

@@ -1,0 +1,145 @@
+"""Validators in several organizations: the plan, its rules, and the real script of the Job that admits them."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+from aiohttp import web
+from aiohttp.test_utils import TestServer
+
+from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.plan.build import build
+from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.platforms.besu import membership_chart
+from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
+from bevel_tui.records.steps import HandoffStep, ReleaseStep
+from tests.platforms.networks import CLUSTERS, besu
+
+NAMES = ("mint", "buyer", "store")
+
+
+def consortium(*counts: int, **more: Any) -> Network:
+    organizations = [
+        {"name": name, "cluster": cluster["name"], "besu": {"validators": count, "members": 1}}
+        for name, cluster, count in zip(NAMES, CLUSTERS, counts, strict=False)
+    ]
+    return besu(organizations=organizations, clusters=CLUSTERS[: len(counts)], **more)
+
+
+def find_jobs(network: Network, past: Past | None = None) -> dict[str, ReleaseStep]:
+    steps = [step for step in build(network, past and past.after(network)).steps if isinstance(step, ReleaseStep)]
+    return {f"{step.organization}/{step.release}": step for step in steps if step.chart == membership_chart.CHART}
+
+
+def test_validators_of_the_genesis_need_no_jobs() -> None:
+    assert find_jobs(consortium(4, 0)) == {}
+
+
+def test_organizations_without_validators_only_connect_to_them() -> None:
+    announcements = {"mint/announce-validators", "buyer/announce-validators"}
+    assert set(find_jobs(consortium(2, 2, 0))) == announcements | {f"{name}/admit-validators" for name in NAMES}
+
+
+def test_only_config_maps_leave_a_cluster() -> None:
+    plan = build(consortium(2, 1, 1, platform={"node_allowlist": True}))
+    assert {step.source.kind for step in plan.steps if isinstance(step, HandoffStep)} == {"ConfigMap"}
+
+
+def test_an_operator_waits_for_votes_only_before_a_removal() -> None:
+    running = seen_by(consortium(2, 2), ["buyer"])
+    assert not awaited_steps(build(running).steps)
+    assert find_jobs(running)["buyer/admit-validators"].later
+    assert not find_jobs(seen_by(consortium(2, 1), ["buyer"]), Past.of(running))["buyer/admit-validators"].later
+
+
+def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
+    shrunk = consortium(2, 0)
+    past = Past.of(consortium(2, 2)).after(shrunk)
+    admission = find_jobs(shrunk, of_data(to_data(past), past.applied))["buyer/admit-validators"]
+    assert "validator-buyer-2" in admission.values["environment"]["URLS"]
+
+
+@pytest.mark.parametrize(("counts", "is_refused"), [((2, 2), True), ((3, 1), False), ((2, 0), False)])
+def test_an_organization_leaves_only_if_a_majority_stays(counts: tuple[int, int], is_refused: bool) -> None:
+    found = consequences(Past.of(consortium(*counts)), consortium(counts[0]))
+    assert [consequence.kind for consequence in found] == ["never"] * is_refused
+
+
+@pytest.mark.parametrize(
+    ("counts", "critical"), [((4, 0), {"east"}), ((2, 2), {"east", "west"}), ((2, 1, 1), {"east"}), ((2, 2, 2), set())]
+)
+def test_the_plan_names_clusters_that_the_ledger_needs(counts: tuple[int, ...], critical: set[str]) -> None:
+    (note,) = describe_cluster_loss(consortium(*counts))
+    assert note in build(consortium(*counts)).notes
+    assert {cluster["name"] for cluster in CLUSTERS if cluster["name"] in note} == critical
+
+
+#: stands for kubectl: the ConfigMaps are files in its working folder
+KUBECTL = """#!/bin/sh
+case $1 in
+  get) [ ! -e "$3" ] || cat "$3" ;;
+  create) jq -n --arg name "$3" --arg nodes "${4#*=*=}" '{metadata: {name: $name}, data: {"nodes.json": $nodes}}' ;;
+  *) cat > new && mv new "$(jq -r .metadata.name new)" ;;
+esac
+"""
+
+
+def describe_node(name: str, byte: str) -> dict[str, str]:
+    return {"name": name, "address": f"0x{byte * 20}", "enode": f"enode://{byte * 64}@{name}.test:15010?discport=0"}
+
+
+@pytest.mark.skipif(not (shutil.which("jq") and shutil.which("curl")), reason="needs jq and curl")
+async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path) -> None:
+    own, new, gone = describe_node("own", "a1"), describe_node("new", "b2"), describe_node("gone", "c3")
+    unplanned, disguised = describe_node("extra", "d4"), {**own, "name": "former"}
+    validators, votes = {own["address"], gone["address"]}, {}
+
+    async def answer(request: web.Request) -> web.Response:
+        body = await request.json()
+        if isinstance(body, dict):
+            return web.json_response({"result": sorted(validators)})
+        for address, joins in (call["params"] for call in body if call["method"] == "vote"):
+            votes[address] = joins
+            (validators.add if joins else validators.discard)(address)
+        return web.json_response([])
+
+    def write_map(name: str, key: str, content: object) -> None:
+        (tmp_path / name).write_text(json.dumps({"metadata": {"name": name}, "data": {key: json.dumps(content)}}))
+
+    write_map("besu-peers", "static-nodes.json", [own["enode"], gone["enode"], "enode://member@member.test:15011"])
+    write_map("known", "nodes.json", [own, gone])
+    (tmp_path / "kubectl").write_text(KUBECTL)
+    (tmp_path / "kubectl").chmod(0o755)
+    application = web.Application()
+    application.router.add_post("/", answer)
+    async with TestServer(application) as node:
+        environment = {
+            "PATH": f"{tmp_path}:{os.environ['PATH']}",
+            "SOURCES": json.dumps(
+                [{"variable": "A", "hosts": {"new": "new.test"}}, {"variable": "B", "hosts": {"own": "own.test"}}]
+            ),
+            "A": json.dumps([disguised, new, unplanned]),
+            "B": json.dumps([own]),
+            "KNOWN": "known",
+            "URLS": str(node.make_url("/")),
+            "LIST_METHOD": "list",
+            "VOTE_METHOD": "vote",
+        }
+        script = Path(membership_chart.__file__).with_name("admit_nodes.sh")
+        process = await asyncio.create_subprocess_exec(
+            "bash", script, cwd=tmp_path, env=environment, stdout=subprocess.DEVNULL
+        )
+        assert await process.wait() == 0
+    assert votes == {own["address"]: True, new["address"]: True, gone["address"]: False, unplanned["address"]: False}
+    peers = json.loads(json.loads((tmp_path / "besu-peers").read_text())["data"]["static-nodes.json"])
+    assert set(peers) == {own["enode"], new["enode"], "enode://member@member.test:15011"}

@@ -1,0 +1,128 @@
+"""The version and genesis that a Besu network gets, and what its nodes need for them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.history import Past
+from bevel_tui.network.model import Network
+from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS
+from bevel_tui.platforms.common import version_facts
+from bevel_tui.platforms.common.version_facts import VERSION_PATCH
+from bevel_tui.records.steps import ReleaseStep
+from tests.platforms.networks import besu
+
+ADDRESS = "0x" + "A1" * 20
+
+
+def find_release(network: Network, name: str, past: Past | None = None) -> ReleaseStep:
+    return next(step for step in build(network, past).steps if isinstance(step, ReleaseStep) and step.release == name)
+
+
+def list_version_patches(step: ReleaseStep) -> set[str]:
+    return {patch for patch in step.patches if patch.startswith(VERSION_PATCH)}
+
+
+@pytest.mark.parametrize(
+    ("settings", "version", "fork"),
+    [
+        ({}, "26.8.0", "osaka"),
+        ({"consensus": "clique"}, "26.2.0", "london"),
+        ({"transaction_manager": "tessera"}, "25.5.0", "london"),
+        ({"transaction_manager": "tessera", "consensus": "clique"}, "25.5.0", "london"),
+        ({"version": "23.10.2"}, "23.10.2", "london"),
+        ({"version": "25.2.2"}, "25.2.2", "shanghai"),
+        ({"version": "27.3.1"}, "27.3.1", "osaka"),
+    ],
+)
+def test_new_networks_get_the_newest_version_with_their_features(settings: Any, version: str, fork: str) -> None:
+    resolved: Any = resolve_defaults(besu(platform=settings)).platform
+    assert (resolved.version, resolved.evm_version) == (version, fork)
+
+
+@pytest.mark.parametrize(
+    ("founded", "wanted", "patches"),
+    [
+        ("23.10.2", "23.10.2", set()),
+        ("24.3.0", "25.2.2", set()),
+        ("23.10.2", "24.3.0", {FOREST}),
+        ("23.10.2", "26.8.0", {CURRENT_OPTIONS, NO_PRIVACY_APIS, FOREST, LEGACY_ENCODING}),
+        ("25.2.2", "26.8.0", {CURRENT_OPTIONS, NO_PRIVACY_APIS, LEGACY_ENCODING}),
+        ("26.8.0", "27.1.0", {CURRENT_OPTIONS, NO_PRIVACY_APIS}),
+    ],
+)
+def test_a_node_gets_only_the_patches_that_it_needs(founded: str, wanted: str, patches: set[str]) -> None:
+    network = besu(platform={"version": wanted})
+    past = Past.of(besu(platform={"version": founded})).after(network)
+    assert list_version_patches(find_release(network, "validator-1", past)) == patches
+
+
+def test_only_members_with_tessera_use_forest() -> None:
+    network = besu("none", platform={"transaction_manager": "tessera"})
+    assert list_version_patches(find_release(network, "member-carrier-1")) == {CURRENT_OPTIONS, FOREST}
+    assert list_version_patches(find_release(network, "validator-1")) == {CURRENT_OPTIONS}
+
+
+def test_the_genesis_gets_forks_gas_limit_and_accounts() -> None:
+    settings = {"evm_version": "cancun", "gas_limit": 30_000_000, "accounts": [{"address": ADDRESS, "ether": 2}]}
+    assert find_release(besu(platform=settings), "genesis").values["rawGenesisConfig"]["additions"] == {
+        "config": {"shanghaiTime": 0, "cancunTime": 0},
+        "gasLimit": "0x1c9c380",
+        "alloc": {ADDRESS.lower(): {"balance": "0x1bc16d674ec80000"}},
+    }
+    assert "additions" not in find_release(besu(defaults=2024), "genesis").values["rawGenesisConfig"]
+
+
+@pytest.mark.parametrize(
+    ("field", "value"), [("evm_version", "prague"), ("gas_limit", 30_000_000), ("accounts", [{"address": ADDRESS}])]
+)
+def test_another_genesis_setting_needs_a_new_ledger(field: str, value: Any) -> None:
+    (found,) = consequences(Past.of(besu()), besu(platform={field: value}))
+    assert (found.path, found.kind) == (f"platform.{field}", "found")
+
+
+def test_new_pods_use_only_maintained_images_with_fixed_tags() -> None:
+    steps = [
+        step for step in build(besu("none", platform={"node_allowlist": True})).steps if isinstance(step, ReleaseStep)
+    ]
+    pods = [
+        obj["spec"]["template"]["spec"]
+        for step in steps
+        for obj in manifests(step)
+        if "template" in obj.get("spec", {})
+    ]
+    images = {container["image"] for pod in pods for container in (*pod.get("initContainers", ()), *pod["containers"])}
+    assert {image.partition(":")[0] for image in images} == {
+        "docker.io/hyperledger/besu",
+        "docker.io/library/node",
+        "docker.io/dtzar/helm-kubectl",
+    }
+    assert all(image.partition(":")[2][:1].isdigit() for image in images)
+
+
+@pytest.mark.parametrize(
+    ("settings", "named_version"),
+    [
+        ({"version": "23.10.2"}, "26.8.0"),
+        ({"consensus": "clique"}, "26.2.0"),
+        ({}, None),
+        ({"version": "27.1.0"}, None),
+    ],
+)
+def test_only_an_old_version_gets_a_note(settings: Any, named_version: str | None) -> None:
+    notes = list(version_facts.describe_maintenance(resolve_defaults(besu(platform=settings))))
+    assert [named_version is not None and named_version in note.partition(")")[2] for note in notes] == [True] * bool(
+        named_version
+    )
+
+
+@pytest.mark.parametrize(("running", "warnings"), [("23.10.2", 1), ("24.5.1", 0)])
+def test_an_upgrade_that_converts_data_gets_a_warning(running: str, warnings: int) -> None:
+    networks = (resolve_defaults(besu(platform={"version": version})) for version in (running, "26.8.0"))
+    assert len(list(version_facts.describe_upgrade(*networks))) == warnings
