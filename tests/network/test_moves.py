@@ -30,7 +30,7 @@ def grown(document: dict[str, Any], cluster: dict[str, str]) -> dict[str, Any]:
 def test_a_later_member_does_not_move_unnoticed_after_destroy(document: dict[str, Any], kind: str) -> None:
     founding, deployed = network(document), network(grown(document, NORTH))
     past = Past.of(founding).after(deployed)
-    destroyed = replace(past, applied=founding)  # `destroy` removes the inventory and keeps the founding record
+    destroyed = replace(past, applied=past.founding)  # `destroy` removes the inventory and keeps the founding record
     assert consequences(destroyed, deployed) == ()
     (move,) = consequences(destroyed, network(grown(document, {**NORTH, "name": "south"})))
     assert (move.before, move.after, move.kind) == ("north", "south", kind)
