@@ -83,9 +83,9 @@ def deploy(preset: str, **options: object) -> int:
 
 
 async def _run_deployment(preset: str, options: Deployment) -> int:
+    from bevel_tui.api.auto_domains import list_version_notes
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.views.next_steps import after, lines
-    from bevel_tui.api.auto_domains import list_version_notes
     from bevel_tui.views.run_panels import without_records
 
     if options.output == "screen" and not shows_screens():
