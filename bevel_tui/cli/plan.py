@@ -86,8 +86,17 @@ def plan(
     sys.stdout.write(render_changes(network.name, plan_changes).removesuffix("\n") + "\n")
     sys.stdout.flush()
     if output == "text":
+        _print_version_notes(network, kubeconfig)
         _warn_of_exposure(network, kubeconfig)
     return judge_changes(plan_changes, exit_code=exit_code)
+
+
+def _print_version_notes(network: Network, kubeconfig: str | None) -> None:
+    """Say on stderr that an upgrade cannot be undone, or that the version is no longer maintained."""
+    from bevel_tui.api.auto_domains import list_version_notes
+
+    for note in asyncio.run(list_version_notes(network, kubeconfig)):
+        sys.stderr.write(f"note: {note}\n")
 
 
 def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:

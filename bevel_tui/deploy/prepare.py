@@ -28,6 +28,7 @@ from bevel_tui.deploy.run_charts import report_stand_in_charts
 from bevel_tui.deploy.single_node_clusters import lift_budgets
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.ownership import acting_in
+from bevel_tui.platforms.common.version_facts import describe_upgrade
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import HandoffStep, Step
@@ -40,6 +41,9 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     ctx = await _open_context(run, removal_steps, watcher, work)
     for text in loss_gate.describe_kept(run.history.verdicts):
         ctx.emit(Notice(level="warning", text=text))
+    if run.history.former_state is not None:
+        for text in describe_upgrade(run.history.former_state.applied, run.network):
+            ctx.emit(Notice(level="warning", text=text))
     await wait_for_namespaces(ctx)
     ctx.decisions = await decide_steps(ctx, observe_clusters(run))
     await _judge_decisions(run, ctx)

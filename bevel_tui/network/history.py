@@ -111,7 +111,8 @@ def grown_ports(
     remembered = {**given_ports(network), **(known or {})}
     ports = {node: remembered[node] for node in port_nodes if node in remembered}
     used: dict[str, set[int]] = {cluster: set(numbers) for cluster, numbers in (taken or {}).items()}
-    for (cluster, _, _), port in ports.items():
+    # a node that leaves keeps its route until the new ones run
+    for (cluster, _, _), port in {**(known or {}), **ports}.items():
         used.setdefault(cluster, set()).add(port)
     low = p2p_range(network).start
     for node in port_nodes:

@@ -22,6 +22,7 @@ from bevel_tui.plan.ownership import assign_operators, describe_bundles
 from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
 from bevel_tui.plan.storage import assign_storage
+from bevel_tui.platforms.common import version_facts
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import (
@@ -99,6 +100,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
         endpoints=endpoints,
         notes=(
             *notes,
+            *version_facts.describe_maintenance(network),
             *record.list_notes(network),
             *filter(None, (record.notice, gateway_facts.notice)),
             *describe_bundles(network, declared),

@@ -78,7 +78,7 @@ def test_votes_hold_no_ledger_data_nodes_do() -> None:
     past = Past.of(old)
     grown = network(validators=5)
     steps = {s.release: s for s in build(grown, past.after(grown)).steps if isinstance(s, ReleaseStep)}
-    assert is_harmless(steps["propose-validator-5"])
+    assert is_harmless(steps["admit-validators"])
     assert not is_harmless(steps["validator-5"])
 
 

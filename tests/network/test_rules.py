@@ -12,9 +12,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.rules import all_rules, problems
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.supported_node_versions import CANNOT_START, format_version
+from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.platforms.corda.rules import find_name_problem
 from bevel_tui.platforms.ethereum import names as ethereum
-from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.records.preset_problem import Problem
 from tests.network.documents import (
     BESU,
@@ -35,7 +35,9 @@ SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:705
 ONE_BESU: Json = change(BESU, ("gateway.type", "none"), ("clusters.1", ...), ("organizations.1", ...))
 
 
-HOST_TWICE: Json = change(BESU, ("clusters.1.domain", "east.example.test"), ("organizations.1.besu.validators", 1))
+HOST_TWICE: Json = change(QUORUM, ("clusters.1.domain", "east.example.test"), ("organizations.1.quorum.validators", 1))
+LATE_CLIQUE: Json = change(BESU, ("platform.consensus", "clique"), ("platform.version", "26.8.0"))
+ACCOUNT: Json = {"address": "0x" + "a1" * 20}
 
 
 def organization(name: str, cluster: str = "east", **more: Any) -> Json:
@@ -218,16 +220,16 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
         (W, "release-port-unused", "organizations[1].release_ports.member-other-1")
     }),
     (
-        BESU,
+        QUORUM,
         [
             ("gateway.type", "none"),
             ("clusters.1", ...),
             ("organizations.1.cluster", "east"),
-            ("organizations.1.besu.validators", 1),
+            ("organizations.1.quorum.validators", 1),
             ("defaults", 2024),
         ],
         {
-            (E, "validators-elsewhere", "organizations[1].besu.validators"),
+            (E, "validators-elsewhere", "organizations[1].quorum.validators"),
             (E, "storage-class-collision", "organizations[1].cluster"),
         },
     ),
@@ -245,25 +247,34 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("organizations.1.besu.members", 10)], {(E, "members-many", "organizations[1].besu.members")}),
     (BESU, [("organizations.1.besu.members", 0)], {(E, "organization-empty", "organizations[1].besu.members")}),
     (BESU, [("organizations.0.besu.members", 0)], set()),
-    (BESU, [("organizations.1.besu.validators", 1)], {
+    (BESU, [("organizations.0.besu.validators", 2), ("organizations.1.besu.validators", 2)], set()),
+    (BESU, [("platform.version", "25.5.0"), ("platform.evm_version", "osaka")], {
+        (E, "fork-unsupported", "platform.evm_version")
+    }),
+    (BESU, [("platform.evm_version", "osaka")], set()),
+    (BESU, [("platform.accounts", [ACCOUNT, ACCOUNT])], {(E, "account-twice", "platform.accounts[1].address")}),
+    (BESU, [("platform.node_allowlist", True), ("platform.bootnodes", True)], {
+        (E, "allowlist-conflict", "platform.node_allowlist")
+    }),
+    (BESU, [("organizations.1.besu.validators", 1), ("organizations.0.state", "existing")], {
         (E, "validators-elsewhere", "organizations[1].besu.validators")
     }),
     (BESU, [("platform.version", "22.10.2")], {(W, CANNOT_START, "platform.version")}),
-    (BESU, [("platform.version", "25.3.0")], {(E, CANNOT_START, "platform.version")}),
-    (BESU, [("platform.version", "25.3.0"), ("charts", {"ledger": {"path": "my-charts"}})], {
+    (LATE_CLIQUE, [], {(E, CANNOT_START, "platform.version")}),
+    (LATE_CLIQUE, [("charts", {"ledger": {"path": "my-charts"}})], {
         (W, CANNOT_START, "platform.version")
     }),
-    (BESU, [("platform.version", "25.3.0"), ("charts", {"ledger": {"repository": "https://hyperledger-bevel.github.io/bevel"}})], {
+    (LATE_CLIQUE, [("charts", {"ledger": {"repository": "https://hyperledger-bevel.github.io/bevel"}})], {
         (E, CANNOT_START, "platform.version")
     }),
-    (BESU, [("platform.version", "25.3.0"), ("organizations.0.state", "existing")], {
+    (LATE_CLIQUE, [("organizations.0.state", "existing")], {
         (W, CANNOT_START, "platform.version")
     }),
     (CORDA, [("platform.version", "4.12")], {(E, CANNOT_START, "platform.version")}),
     (CORDA, [("platform.version", "4.11.3")], set()),
     (SUBSTRATE, [("platform.version", "v2.14.0")], {(W, CANNOT_START, "platform.version")}),
-    (BESU, [("platform.version", "25.2.2")], set()),
-    (BESU, [("platform.version", "latest")], {(E, "version-cannot-start", "platform.version")}),
+    (BESU, [("platform.version", "27.1.0")], set()),
+    (LATE_CLIQUE, [("platform.version", "latest")], {(E, "version-cannot-start", "platform.version")}),
     (CORDA, [("platform.version", "5.2")], {(E, "version-cannot-start", "platform.version")}),
     (BESU, [("clusters.0.gateway_annotations", {"example.com/a": "x" * 300_000})], {
         (E, "annotations-long", "clusters[0].gateway_annotations")
@@ -753,6 +764,6 @@ def test_a_network_of_the_largest_size_is_judged_quickly() -> None:
 
 def test_the_documentation_names_the_versions_that_start() -> None:
     text = (Path(__file__).parents[2] / "docs" / "presets.md").read_text()
-    for limits in node_versions.LIMITS.values():
-        for limit in limits:
+    for platform in ("besu", "quorum"):
+        for limit in read_limits(platform):
             assert format_version(limit.version) in text
