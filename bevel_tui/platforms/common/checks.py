@@ -24,6 +24,16 @@ BetweenNodes = Callable[["Network", NodeInterface, Sequence[NodeInterface]], Cor
 
 
 @dataclass(frozen=True, slots=True)
+class RoundTimers:
+    """Facts for `reset_round_timers`: the validators that blocks need, the longest seconds between two blocks of a working
+    ledger, and the release that begins when all validators have the ledger."""
+
+    quorum: int
+    pause: float
+    release: str
+
+
+@dataclass(frozen=True, slots=True)
 class ReachedNode:
     """An endpoint that answers from here, and its interface."""
 
@@ -98,6 +108,8 @@ class Checks:
     majority: Callable[[Network], int] | None = None
     """The smallest number of validators that make blocks without the others, if validators with empty volumes begin a new
     ledger from the same genesis. `transaction_probe` then reports the newest block (fact ``block``)."""
+    round_timers: Callable[[Network], RoundTimers] | None = None
+    """If validators in several clusters let their timeouts grow while they lack a quorum."""
     health: HealthChecks | None = None
     compare: Sequence[Callable[[Iterable[CheckResult], str], list[CheckResult]]] = ()
     """(answers from all clusters, a cluster) -> differences between its nodes and the others."""

@@ -6,11 +6,17 @@ import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
-from bevel_tui.platforms.common.checks import Checks, ReachedNode
+from bevel_tui.platforms.common.checks import Checks, ReachedNode, RoundTimers
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.ethereum import block_agreement, exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause, quorum
+from bevel_tui.platforms.ethereum.consensus_limits import (
+    REQUEST_TIMEOUT,
+    count_validators,
+    idle_period,
+    longest_pause,
+    quorum,
+)
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS, ethereum_roles
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -172,9 +178,16 @@ def _find_quorum(network: Network) -> int:
     return quorum(ethereum_roles(network, founder(network)).validators, consensus)
 
 
+def _describe_round_timers(network: Network) -> RoundTimers:
+    """A new validator may miss a round before it logs a block."""
+    needed = quorum(count_validators(network), str(getattr(network.platform, "consensus", "")))
+    return RoundTimers(needed, longest_pause(network) + REQUEST_TIMEOUT, "admit-validators")
+
+
 CHECKS = Checks(
     start=START,
     majority=_find_quorum,
+    round_timers=_describe_round_timers,
     probes={RPC: Probe(_probe_rpc), "ws": Probe(_probe_websocket), "tessera": Probe(_probe_tessera)},
     pod_probes=lambda network: pod_probes(len(_list_node_clusters(network)) - 1),
     nodes=_choose_questions,
