@@ -18,6 +18,7 @@ from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
 from bevel_tui.deploy.install.node_upgrade_order import wait_for_consensus
 from bevel_tui.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.deploy.install.returning_validators import take_ledger
 from bevel_tui.deploy.install.terminating_objects import wait_for_deleted_objects
 from bevel_tui.deploy.install.wait_until_ready import ReleaseWait
@@ -43,7 +44,7 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: Hold, budget: float 
         return _refusal_result(ctx, step, decision)
     if decision.action == "none" and decision.ready:
         return Result("unchanged")
-    ledger_result = await take_ledger(ctx, step)
+    ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result is not None:
         return ledger_result
     step = decision.form or step
