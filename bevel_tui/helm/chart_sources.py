@@ -191,6 +191,11 @@ def _read_chart(name: str, version: str, source: Source) -> SourceChart:
         if isinstance(error, FetchError):
             flag = "--gateway-charts" if name in CHARTS else "--charts"
             remedy = f"Check the connection to the source, or download the chart (helm pull) and specify the folder with {flag}."
+        elif isinstance(error, LookupError) and name in CHARTS and CHARTS[name].repository is not None:
+            remedy = (
+                f"Omit --gateway-charts and charts.gateways, or download the chart into the source's folder: "
+                f"helm pull {name} --version {version} --repo {CHARTS[name].repository}"
+            )
         reason = f"{source.label}: {error.args[0] if isinstance(error, LookupError) else error}"
         raise BevelError(
             Code.CHART_MISSING, f"Chart {name} {version} was not found.", remedy=remedy, details=(reason,)

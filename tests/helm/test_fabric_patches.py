@@ -28,7 +28,7 @@ PROGRAMS = """              # Define the packages to install
               packages_to_install="jq curl"
               install_packages "$packages_to_install"
               # Download kubectl binary
-              curl -LO https://example.com/kubectl;
+              curl -LO https://example.com/bin/linux/amd64/kubectl;
               chmod u+x kubectl && mv kubectl /usr/local/bin/kubectl;
 """
 ROUTE = (
@@ -134,12 +134,12 @@ def test_routes_name_the_class_in_both_ways() -> None:
     assert "    kubernetes.io/ingress.class: {{ .Values.global.ingressClass | quote }}\n" in text
 
 
-def test_jobs_trust_vaults_ca_besides_public_ones() -> None:
+def test_jobs_trust_vaults_own_ca() -> None:
     script = "      volumes:\n      - name: a\n          volumeMounts:\n          - name: a\n              . /scripts/bevel-vault.sh\n"
     text = patched("fabric-vault-ca", script, "templates/job.yaml")["templates/job.yaml"]
     assert "      - name: own-vault-ca\n        secret:\n          secretName: {{ . }}\n" in text
     assert "          - name: own-vault-ca\n            mountPath: /own-vault-ca\n" in text
-    assert text.index("cat /own-vault-ca/ca.crt.pem >> ") < text.index(". /scripts/bevel-vault.sh")
+    assert text.index("export CURL_CA_BUNDLE=/own-vault-ca/ca.crt.pem") < text.index(". /scripts/bevel-vault.sh")
 
 
 def test_openssl_reads_the_ca_subject_as_utf8() -> None:
@@ -256,10 +256,14 @@ def test_a_job_installs_programs_only_if_one_is_missing(tmp_path: Path, lacking:
     for name in {"jq", "curl", "kubectl"} - {*lacking}:
         (tmp_path / name).write_text("")
         (tmp_path / name).chmod(0o755)
-    script = f"install_packages() {{ echo installed $1; }}\n{script}".replace("curl -LO", "echo").replace("chmod", ": ")
+    (tmp_path / "sed").symlink_to(shutil.which("sed") or "sed")
+    functions = "install_packages() { echo installed $1; }\nuname() { echo aarch64; }\n"
+    script = (functions + script).replace("curl -LO", "echo").replace("chmod", ": ")
     run = [shutil.which("sh") or "sh", "-c", script.replace("mv ", ": ")]
     said = subprocess.run(run, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=True)
-    assert said.stdout.splitlines() == (["installed jq curl", "https://example.com/kubectl"] if lacking else [])
+    assert said.stdout.splitlines() == (
+        ["installed jq curl", "https://example.com/bin/linux/arm64/kubectl"] if lacking else []
+    )
 
 
 def test_ledger_programs_replace_their_shell() -> None:

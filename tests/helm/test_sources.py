@@ -140,6 +140,13 @@ async def test_folder_replaces_an_unreachable_chart_source(locator: ChartLocator
     assert error.remedy.endswith(f"{flag}.")
 
 
+async def test_a_missing_gateway_chart_can_be_pulled(tmp_path: Path, locator: ChartLocator) -> None:
+    error = await missing(locator, "haproxy-ingress", "0.16.1", parse(str(tmp_path)))
+    assert error.remedy.endswith(
+        "helm pull haproxy-ingress --version 0.16.1 --repo https://haproxy-ingress.github.io/charts"
+    )
+
+
 async def test_missing_in_folders(tmp_path: Path, locator: ChartLocator) -> None:
     write(tmp_path / "one", tree("one", "1.0.9"))
     write(tmp_path / "bad", {"Chart.yaml": b"name: bad\nversion: '1.1.0'\n x"})

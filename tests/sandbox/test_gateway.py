@@ -151,9 +151,9 @@ async def test_fabric_through_haproxy(rehearse: Any, fault: Any) -> None:
         assert ("DNS", f"peer0.{zone}") in peer.getpeercert()["subjectAltName"]
         await handshake(run, f"orderer3.{zone}", trust=ca)
         await handshake(run, f"ca.{zone}", trust=ca)
-        # grpc-web shows its component's own certificate
+        # without a console there is no gRPC-Web proxy, so the gateway answers itself
         proxy = await handshake(run, f"peer0-proxy.{zone}")
-        assert proxy.getpeercert(binary_form=True) == peer.getpeercert(binary_form=True)
+        assert proxy.getpeercert(binary_form=True) != peer.getpeercert(binary_form=True)
         # operations
         assert (await http(run, f"peer0-ops.{zone}", path="/healthz"))[0] == 200, "a closed peer does not need Docker"
         assert await http(run, f"peer0-ops.{zone}", path="/logspec") == (404, "default backend - 404")

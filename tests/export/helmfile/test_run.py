@@ -18,6 +18,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.export.files import Target, render_texts, write_export
 from bevel_tui.export.releases import FILL_IN, Work, release_folder
 from bevel_tui.helm.release_charts import ReleaseCharts
+from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.load import load, parse
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
@@ -163,7 +164,7 @@ def test_helmfile_renders_bevels_charts(preset: str, tmp_path: Path) -> None:
     program, root = binary.find(), os.environ.get("BEVEL_CHARTS")
     if program is None or not root:
         pytest.skip("BEVEL_CHARTS is not set" if not root else f"helmfile is not installed: {binary.HOW}")
-    wanted = load(preset)
+    wanted = assume_running(load(preset))  # like `export`; Bevel does not contain the current gateway chart
     trees = asyncio.run(private_charts(wanted, RunOptions(charts=root, gateway_charts=root)))
     work = Work(wanted, build(wanted))
     write_export(
