@@ -8,6 +8,7 @@ gateways, output of Jobs).
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from typing import NoReturn
 
 from bevel_tui.clusters import cluster_values, object_values
@@ -19,8 +20,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
 
 
-async def render_each_chart(ctx: RunContext) -> None:
-    """Render one release of each chart.
+async def render_each_chart(ctx: RunContext) -> dict[str, str | None]:
+    """Render one release of each chart, and return the result of `render_releases`.
 
     Raises BevelError(CHART_RENDER) with Helm's message, and the errors of `prepare`.
     """
@@ -35,9 +36,14 @@ async def render_each_chart(ctx: RunContext) -> None:
             and may_change(decision)
         ):
             first.setdefault(decision.located.digest, decision.form or step)
+    return await render_releases(ctx, first.values())
+
+
+async def render_releases(ctx: RunContext, steps: Iterable[ReleaseStep]) -> dict[str, str | None]:
+    """Return the manifests of releases by their ids; None if their values are not known yet. Raises BevelError."""
     bound = asyncio.Semaphore(ctx.options.helm_processes)
 
-    async def one(step: ReleaseStep) -> None:
+    async def render(step: ReleaseStep) -> tuple[str, str | None]:
         access = ctx.access(step)
         try:
             known_values = await cluster_values.fill_cluster_values(step.values, access.client, _not_yet)
@@ -45,24 +51,22 @@ async def render_each_chart(ctx: RunContext) -> None:
         except BevelError as error:
             if error.code is not Code.STEP_FAILED:
                 raise
-            return
+            return step.id, None
         async with bound:
             folder = ctx.tools.folder / "rehearsal" / step.id.replace("/", "_")
-            folder.mkdir(mode=0o700, parents=True)
-            chart = await ctx.tools.charts.prepare(step, folder, {})
-            await ctx.tools.driver.render(
-                Operation(
-                    verb="install",
-                    release=step.release,
-                    namespace=str(step.namespace),
-                    kubeconfig=access.kubeconfig,
-                    context=access.context,
-                    chart=chart,
-                    values=values,
-                )
+            folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+            operation = Operation(
+                verb="install",
+                release=step.release,
+                namespace=str(step.namespace),
+                kubeconfig=access.kubeconfig,
+                context=access.context,
+                chart=await ctx.tools.charts.prepare(step, folder, {}),
+                values=values,
             )
+            return step.id, await ctx.tools.driver.render(operation)
 
-    await gather_all(one(step) for step in first.values())
+    return dict(await gather_all(render(step) for step in steps))
 
 
 async def _not_yet(fact: ClusterFact) -> NoReturn:

@@ -8,6 +8,7 @@ from difflib import get_close_matches
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import compile_pattern
+from bevel_tui.diagnosis.messages.admission_refusals import advise_limit_range
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.records.objects import get_name, get_namespace, get_spec
@@ -346,33 +347,6 @@ def derive_api_version(complaint: Complaint) -> Remedy | None:
     )
 
 
-# ---------------------------------------------------------------- quotas
-
-#: plugin/pkg/admission/resourcequota: "failed quota: Q: must specify limits.cpu for: a,b; requests.cpu for: a,b"
-_UNSPECIFIED = re.compile(
-    r"(?:failed quota: (?P<quota>[\w.-]+): )?must specify (?P<needed>[\w.]+(?:,[\w.]+)*)(?P<more>.*)"
-)
-_RESOURCE = re.compile(r"\b(?P<part>requests|limits)\.(?P<resource>[\w.-]+)")
-#: defaults for containers without their own settings. They are enough for the scripts and sidecars of ledger nodes
-_DEFAULTS = {"cpu": ("100m", "1"), "memory": ("256Mi", "2Gi"), "ephemeral-storage": ("256Mi", "4Gi")}
-
-
 def derive_limit_range(complaint: Complaint) -> Remedy | None:
     """A LimitRange with defaults, for containers that lack the resources that a quota requires."""
-    match = _UNSPECIFIED.search(complaint.text)
-    resources = {each["resource"] for each in _RESOURCE.finditer(match[0])} if match else set()
-    if match is None or not resources or not resources <= _DEFAULTS.keys():
-        return None
-    requests = ",".join(f'"{each}":"{_DEFAULTS[each][0]}"' for each in sorted(resources))
-    limits = ",".join(f'"{each}":"{_DEFAULTS[each][1]}"' for each in sorted(resources))
-    document = (
-        '{"apiVersion":"v1","kind":"LimitRange","metadata":{"name":"container-defaults"},"spec":{"limits":[{"type":"Container",'
-        f'"defaultRequest":{{{requests}}},"default":{{{limits}}}}}]}}}}'
-    )
-    quota = f"ResourceQuota {match['quota']}" if match["quota"] else "A ResourceQuota in the namespace"
-    return Remedy(
-        f"{quota} requires {', '.join(sorted({each[0] for each in _RESOURCE.finditer(match[0])}))} for every container. Create a LimitRange "
-        "with defaults. The LimitRange also applies to init containers and sidecars, for which charts often set no values. Kubernetes then creates "
-        "the pods automatically.",
-        f"echo '{document}' | {kubectl(complaint.finding.namespace, 'create -f -')}",
-    )
+    return advise_limit_range(complaint.text, complaint.finding.namespace)

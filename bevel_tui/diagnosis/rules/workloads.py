@@ -16,6 +16,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice
 from bevel_tui.diagnosis.knowledge.files import expand_pattern
+from bevel_tui.diagnosis.messages.admission_refusals import Refusal, explain_refusal, find_refusal
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, events_about, last_seen, quote, selects
@@ -147,103 +148,8 @@ def _desired_replicas(workload: Object) -> int:
 _CREATORS = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
 
 
-class Refusal(NamedTuple):
-    """A refusal by an admission plugin: the pattern of its message, the finding's code, the reason, and the arguments
-    for kubectl."""
-
-    words: re.Pattern[str]
-    code: str
-    why: str
-    look: str
-
-
-_REFUSALS = (
-    Refusal(
-        re.compile(r"exceeded quota"), "QUOTA", "the quota for namespace {ns} is exhausted", "describe resourcequota"
-    ),
-    Refusal(
-        # plugin/pkg/admission/resourcequota: pods of these classes need a quota that allows them
-        re.compile(r"insufficient quota to match these scopes: (?P<scopes>.+)"),
-        "QUOTA",
-        "no quota in namespace {ns} allows pods with the scopes {scopes}",
-        "describe resourcequota",
-    ),
-    Refusal(
-        # plugin/pkg/admission/priority/admission.go
-        re.compile(r"no PriorityClass with name (?P<priority>\S+) was found"),
-        "WL-CREATE",
-        "PriorityClass {priority} does not exist",
-        "create priorityclass {priority} --value=1000",
-    ),
-    Refusal(
-        re.compile(
-            r"(?P<words>(?:(?:minimum|maximum) \S+ usage per (?:Container|Pod)|(?:[\w./-]+ max )?limit to request ratio per)[^\]]*)"
-        ),
-        "LIMIT",
-        "a LimitRange in namespace {ns} does not allow their resources: {words}",
-        "describe limitrange",
-    ),
-    Refusal(
-        # kyverno: pkg/webhooks/utils/block.go GetBlockedMessages
-        re.compile(
-            r"blocked due to the following policies (?P<policy>[\w.-]+): (?:[\w.-]+: )?['\"]?(?:validation (?:error|failure): )?(?P<words>.+)"
-        ),
-        "WH-DENIED",
-        "Kyverno policy {policy} rejects them: {words}",
-        "get clusterpolicies,policies",
-    ),
-    Refusal(
-        # gatekeeper: pkg/webhook/policy.go "[constraint] message"
-        re.compile(r"denied the request: \[(?P<policy>[\w.-]+)\] (?P<words>.+)"),
-        "WH-DENIED",
-        "Gatekeeper policy {policy} rejects them: {words}",
-        "get constraints",
-    ),
-    Refusal(
-        # apiserver/pkg/admission/plugin/webhook/errors/statuserror.go
-        re.compile(r'admission webhook "(?P<webhook>[^"]+)" denied the request(?:: (?P<words>.+))?'),
-        "WH-DENIED",
-        "webhook {webhook} rejects them: {words}",
-        "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
-    ),
-    Refusal(
-        # apiserver/pkg/admission/plugin/policy/validating: "ValidatingAdmissionPolicy 'P' with binding 'B' denied request"
-        re.compile(
-            r"ValidatingAdmissionPolicy '(?P<policy>[^']+)'(?: with binding '[^']+')? denied request: (?P<words>.+)"
-        ),
-        "WH-DENIED",
-        "policy {policy} rejects them: {words}",
-        "get validatingadmissionpolicy {policy} -o yaml",
-    ),
-    Refusal(
-        # apiserver/pkg/admission/plugin/webhook: NewCallWebhookError
-        re.compile(r'failed calling webhook "(?P<webhook>[^"]+)"'),
-        "WL-CREATE",
-        "{call}",
-        "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
-    ),
-    Refusal(
-        # openshift/apiserver-library-go: securitycontextconstraints/sccadmission
-        re.compile(r"unable to validate against any security context constraint"),
-        "POD-SCC",
-        "no OpenShift security context constraint allows them for ServiceAccount {account}",
-        "create rolebinding bevel-anyuid --clusterrole=system:openshift:scc:anyuid --serviceaccount={ns}:{account}",
-    ),
-    Refusal(
-        re.compile(r"violates PodSecurity(?: \S+: (?P<words>.+))?"),
-        "POD-SECURITY",
-        "the Pod Security level of namespace {ns} does not allow them: {words}",
-        "label namespace {ns} pod-security.kubernetes.io/enforce=privileged --overwrite",
-    ),
-)
-
 #: messages that other rules evaluate, or that are temporary
 _ELSEWHERE = re.compile(r"error looking up service account|already exists|object is being deleted")
-#: reasons of a policy that could not be evaluated, and says nothing about the pod
-_BROKEN_POLICY = re.compile(
-    r"(?:failed|unable) to (?!verify)|.*\bdial tcp |error \w+ing |compilation error|expression .* resulted in error|internal error",
-    re.IGNORECASE,
-)
 #: messages that are only temporary for new workloads
 _TEMPORARY = re.compile(r"try again")
 _OTHER = Refusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
@@ -271,7 +177,7 @@ def report_refused_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
             refusal_events = [e for e in events_about(snapshot, obj, kind) if e.get("reason") == "FailedCreate"]
             for event in reversed(refusal_events):
                 message = " ".join(str(event.get("message")).split())
-                refusal = next((r for r in _REFUSALS if r.words.search(message)), None)
+                refusal = find_refusal(message)
                 if (
                     refusal is None
                     and not _ELSEWHERE.search(message)
@@ -302,99 +208,28 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
                 )
 
 
-#: remedy by code
-_ADVICE = {
-    "QUOTA": "Raise the ResourceQuota in namespace {ns}, or remove objects that you do not need.",
-    "LIMIT": "Change the LimitRange in namespace {ns}, or adjust the resources in <<chart-values>>.",
-    "POD-SECURITY": (
-        "Label the namespace: pod-security.kubernetes.io/enforce=privileged. "
-        "If the level must stay, change or remove the containers that violate it."
-    ),
-    "POD-SCC": "Allow the ServiceAccount to use the anyuid constraint. Kubernetes then creates the pods.",
-    "WH-DENIED": "Change the pods so that they comply with this rule. If you manage webhook {webhook}, you can instead exclude namespace {ns} from it.",
-    "WL-CREATE": "<<unknown-event>>",
-}
-
-
 def _refusal_finding(snapshot: ClusterSnapshot, kind: str, obj: Object, refusal: Refusal, message: str) -> Finding:
     object_namespace = get_namespace(obj) or ""
     quotas = _describe_quotas(snapshot, object_namespace) if refusal.code == "QUOTA" else ()
-    match = refusal.words.search(message)
-    account = get_spec(obj).get("serviceAccountName") or "default"
-    parts = {
-        "ns": object_namespace,
-        "account": str(account),
-        "core": extract_core_message(message),
-        "call": "",
-        "words": "no reason was given",
-        "webhook": "",
-    }
-    parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
-    hook = parts.get("webhook")
-    remedy: str = (refusal is _OTHER and find_remedy(message)) or compose_advice(_ADVICE[refusal.code]).fill(**parts)
-    if parts.get("policy"):
-        remedy = (
-            f"Change the pods so that they comply with policy {parts['policy']}, or exclude namespace {object_namespace} from it. Kubernetes then "
-            "creates the pods automatically."
-        )
-    if parts.get("scopes"):
-        remedy = (
-            f"Use another PriorityClass, or create a ResourceQuota for these scopes in namespace {object_namespace}."
-        )
-    if refusal.code == "WH-DENIED" and _BROKEN_POLICY.match(parts["words"]):
-        remedy = (
-            NO_REMEDY + " The policy or webhook reports an error of its own, so check its configuration and its log."
-        )
-    if refusal.code == "WL-CREATE" and hook:
-        call = Call.of(message, hook, _describe_webhook_config(snapshot, hook))
-        parts["call"], remedy = call.cause, call.remedy
-    raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
+    account = str(get_spec(obj).get("serviceAccountName") or "default")
+    why, remedy, command = explain_refusal(refusal, message, object_namespace, account)
+    if refusal is _OTHER:
+        remedy = find_remedy(message) or remedy
+    elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):
+        call = Call.of(message, hook["webhook"], _describe_webhook_config(snapshot, hook["webhook"]))
+        why, remedy = call.cause, call.remedy
     return make_finding(
         refusal.code,
         snapshot,
         kind,
         obj,
-        f"{kind} {get_name(obj)} cannot create its pods: {refusal.why.format(**parts)}.",
+        f"{kind} {get_name(obj)} cannot create its pods: {why}.",
         remedy,
         evidence=(quote(message), *quotas),
-        command=kubectl(object_namespace, raised or refusal.look.format(**parts)),
+        command=kubectl(object_namespace, command),
         terminal=refusal.code != "WL-CREATE",
         blames=tuple(f"{key}//{config_name}" for key, config_name in _find_webhook_configs(snapshot, message)),
     )
-
-
-#: plugin/pkg/admission/resourcequota: "exceeded quota: Q, requested: pods=1, used: pods=4, limited: pods=4"
-_EXCEEDED = re.compile(r"exceeded quota: (?P<quota>[^,]+), requested: (?P<requested>.+), used: (?P<used>.+), limited: ")
-
-
-#: minimum for the number of pods, because the message does not count the pods that wait behind the refused one
-_PODS = 20
-
-
-def _quota_arguments(message: str) -> str:
-    """Arguments for kubectl that raise a quota to twice the required amount. Empty if the message does not contain
-    it."""
-    match = _EXCEEDED.search(message)
-    requested, used = (
-        (
-            {k: number(v) for k, _, v in (pair.partition("=") for pair in match[part].split(","))}
-            for part in ("requested", "used")
-        )
-        if match
-        else ({}, {})
-    )
-    if match is None or not requested or None in (*requested.values(), *used.values()):
-        return ""
-    hard = {
-        key: _format_quantity(max(2 * ((value or 0) + (used.get(key) or 0)), _PODS if key == "pods" else 0))
-        for key, value in requested.items()
-    }
-    return f"patch resourcequota {match['quota']} -p '{json.dumps({'spec': {'hard': hard}}, separators=(',', ':'))}'"
-
-
-def _format_quantity(number: float) -> str:
-    """Format a Kubernetes quantity, in thousandths if it is not an integer."""
-    return str(int(number)) if number == int(number) else f"{number * 1000:.0f}m"
 
 
 def _find_webhook_configs(snapshot: ClusterSnapshot, message: str) -> Iterator[tuple[str, str]]:

@@ -1,0 +1,143 @@
+"""Server-side dry runs of the planned workloads, pods and claims.
+
+The API server decides, so Pod Security, LimitRanges, Kyverno, Gatekeeper and every other policy need no model here.
+Only a refusal that the real object would get too is certain. A namespace that does not exist yet cannot be tried, so
+the namespace `default` stands in for it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.deploy.admission.obstacle import Obstacle
+from bevel_tui.deploy.admission.planned_workloads import (
+    WORKLOADS,
+    PlannedRelease,
+    as_applied,
+    build_claims,
+    build_pod,
+    is_created_now,
+)
+from bevel_tui.diagnosis.messages.admission_refusals import (
+    Refusal,
+    advise_limit_range,
+    explain_refusal,
+    find_least_level,
+    find_refusal,
+)
+from bevel_tui.kube.client import ApiError
+from bevel_tui.records.objects import MutableObject, Object, get_name
+from bevel_tui.records.shell import kubectl
+
+STAND_IN = "default"
+#: maximum number of parallel requests for a namespace
+_AT_ONCE = 8
+#: maximum number of objects that an obstacle names
+_NAMED = 3
+
+
+@dataclass(frozen=True, slots=True)
+class _Denial:
+    step: str
+    subject: str
+    message: str
+    refusal: Refusal | None
+    is_certain: bool
+
+
+@dataclass(slots=True)
+class DryRun:
+    """The dry runs for one namespace. `admitted` has the pods with the server's defaults, by model and workload name."""
+
+    access: Access
+    namespace: str
+    admitted: dict[tuple[str, str], Object] = field(default_factory=dict)
+    _denials: list[_Denial] = field(default_factory=list)
+    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
+
+    async def try_releases(self, releases: Iterable[PlannedRelease]) -> None:
+        """Try one release of each model. Raises ApiError if the cluster does not respond."""
+        first: dict[tuple[str, bool], PlannedRelease] = {}
+        for release in releases:
+            first.setdefault((release.model, release.is_new), release)
+        await gather_all(
+            self._try_workload(release, as_applied(obj, self.namespace))
+            for release in first.values()
+            for obj in release.objects
+            if is_created_now(obj, is_new=release.is_new)
+        )
+
+    async def _try_workload(self, release: PlannedRelease, obj: MutableObject) -> None:
+        subject = f"{obj['kind']} {get_name(obj)}"
+        if release.model != release.step.id:
+            subject = f"a {obj['kind']} of release {release.step.release}"
+        await self._try_object(release, subject, obj)
+        if obj["kind"] not in WORKLOADS:
+            return
+        if (pod := await self._try_object(release, subject, build_pod(obj))) is not None:
+            self.admitted[release.model, get_name(obj)] = pod
+        for claim in build_claims(obj) if release.is_new else ():
+            await self._try_object(release, subject, claim)
+
+    async def _try_object(
+        self, release: PlannedRelease, subject: str, obj: MutableObject, *, has_account: bool = True
+    ) -> Object | None:
+        try:
+            async with self._limit:
+                return await self.access.client.try_create(obj)
+        except ApiError as error:
+            if error.status in (0, 401):
+                raise
+            message, status = " ".join(error.message.split()), error.status
+        if "error looking up service account" in message and has_account:
+            # the first release of the namespace creates it
+            spec = {key: value for key, value in obj["spec"].items() if not key.startswith("serviceAccount")}
+            return await self._try_object(release, subject, {**obj, "spec": spec}, has_account=False)
+        refusal = find_refusal(message)
+        if refusal is None and status != 422 and advise_limit_range(message, None) is None:
+            return None  # it exists already, or the user may not create it
+        if "exceeded quota" not in message:  # `quotas` adds up all pods, and subtracts those that they replace
+            depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
+            is_passing = "failed calling webhook" in message or (refusal is None and status == 422)
+            is_certain = not is_passing and (has_account or not depends_on_account)
+            self._denials.append(_Denial(release.step.id, subject, message, refusal, is_certain))
+        return None
+
+    def list_obstacles(self, planned: Sequence[str] = ()) -> Iterator[Obstacle]:
+        """Yield one obstacle for each policy that has refused something. `planned` are namespaces that this one stands in for."""
+        groups: dict[tuple[str, str], list[_Denial]] = {}
+        for denial in sorted(self._denials, key=lambda denial: (denial.step, denial.subject)):
+            match = denial.refusal.words.search(denial.message) if denial.refusal else None
+            parts = match.groupdict() if match else {}
+            code = denial.refusal.code if denial.refusal else "QUOTA" if "quota" in denial.message else "WL-CREATE"
+            groups.setdefault((code, parts.get("policy") or parts.get("webhook") or ""), []).append(denial)
+        for (code, _), denials in groups.items():
+            if not planned:
+                yield self._describe(code, denials, self.namespace)
+            elif code not in ("QUOTA", "LIMIT"):  # these belong to the stand-in
+                obstacle = self._describe(code, denials, planned[0])
+                cause = f"{obstacle.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
+                yield Obstacle(code, obstacle.cluster, obstacle.step, cause, obstacle.remedy, is_certain=False)
+
+    def _describe(self, code: str, denials: Sequence[_Denial], namespace: str) -> Obstacle:
+        # the level must admit all pods of the namespace
+        worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
+        why, remedy = f"the API server rejects them: {worst.message}", "Correct `pods` in the preset."
+        if worst.refusal is not None:
+            why, remedy, arguments = explain_refusal(worst.refusal, worst.message, namespace)
+            if code == "POD-SECURITY":
+                remedy += f" To set the label, run: {kubectl(self.access.context)} {arguments}"
+            elif "failed calling webhook" in worst.message:
+                remedy = "Check that the webhook's pods are running."
+        elif (limit_range := advise_limit_range(worst.message, namespace)) is not None:
+            why = "a ResourceQuota requires resources that they do not state"
+            command = limit_range.command.replace("--context CONTEXT", kubectl(self.access.context).removeprefix("kubectl "))
+            remedy = f"{limit_range.text} To create the LimitRange, run: {command}"
+        subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
+        more = f" and {len(subjects) - _NAMED} more" if len(subjects) > _NAMED else ""
+        cause = f"{', '.join(subjects[:_NAMED])}{more} cannot get pods in namespace {namespace}: {why}"
+        return Obstacle(code, self.access.name, worst.step, cause, remedy, worst.is_certain)

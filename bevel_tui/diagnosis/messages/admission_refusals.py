@@ -1,0 +1,265 @@
+"""The messages with which a cluster's admission refuses a pod, and the fields of the preset that answer them.
+
+The diagnosis reads these messages in events. A deployment gets the same ones from a dry run before its first change.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.finding import kubectl
+from bevel_tui.diagnosis.messages.quoted_message import Remedy
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
+from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
+from bevel_tui.records.quantities import number
+
+
+class Refusal(NamedTuple):
+    """A refusal by an admission plugin: the pattern of its message, the finding's code, the reason, and the arguments
+    for kubectl."""
+
+    words: re.Pattern[str]
+    code: str
+    why: str
+    look: str
+
+
+_REFUSALS = (
+    Refusal(
+        re.compile(r"exceeded quota"), "QUOTA", "the quota for namespace {ns} is exhausted", "describe resourcequota"
+    ),
+    Refusal(
+        # plugin/pkg/admission/resourcequota: pods of these classes need a quota that allows them
+        re.compile(r"insufficient quota to match these scopes: (?P<scopes>.+)"),
+        "QUOTA",
+        "no quota in namespace {ns} allows pods with the scopes {scopes}",
+        "describe resourcequota",
+    ),
+    Refusal(
+        # plugin/pkg/admission/priority/admission.go
+        re.compile(r"no PriorityClass with name (?P<priority>\S+) was found"),
+        "WL-CREATE",
+        "PriorityClass {priority} does not exist",
+        "create priorityclass {priority} --value=1000",
+    ),
+    Refusal(
+        re.compile(
+            r"(?P<words>(?:(?:minimum|maximum) \S+ usage per (?:Container|Pod)|(?:[\w./-]+ max )?limit to request ratio per)[^\]]*)"
+        ),
+        "LIMIT",
+        "a LimitRange in namespace {ns} does not allow their resources: {words}",
+        "describe limitrange",
+    ),
+    Refusal(
+        # kyverno: pkg/webhooks/utils/block.go GetBlockedMessages
+        re.compile(
+            r"blocked due to the following policies (?P<policy>[\w.-]+): (?:[\w.-]+: )?['\"]?(?:validation (?:error|failure): )?(?P<words>.+)"
+        ),
+        "WH-DENIED",
+        "Kyverno policy {policy} rejects them: {words}",
+        "get clusterpolicies,policies",
+    ),
+    Refusal(
+        # gatekeeper: pkg/webhook/policy.go "[constraint] message"
+        re.compile(r"denied the request: \[(?P<policy>[\w.-]+)\] (?P<words>.+)"),
+        "WH-DENIED",
+        "Gatekeeper policy {policy} rejects them: {words}",
+        "get constraints",
+    ),
+    Refusal(
+        # apiserver/pkg/admission/plugin/webhook/errors/statuserror.go
+        re.compile(r'admission webhook "(?P<webhook>[^"]+)" denied the request(?:: (?P<words>.+))?'),
+        "WH-DENIED",
+        "webhook {webhook} rejects them: {words}",
+        "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
+    ),
+    Refusal(
+        # apiserver/pkg/admission/plugin/policy/validating: "ValidatingAdmissionPolicy 'P' with binding 'B' denied request"
+        re.compile(
+            r"ValidatingAdmissionPolicy '(?P<policy>[^']+)'(?: with binding '[^']+')? denied request: (?P<words>.+)"
+        ),
+        "WH-DENIED",
+        "policy {policy} rejects them: {words}",
+        "get validatingadmissionpolicy {policy} -o yaml",
+    ),
+    Refusal(
+        # apiserver/pkg/admission/plugin/webhook: NewCallWebhookError
+        re.compile(r'failed calling webhook "(?P<webhook>[^"]+)"'),
+        "WL-CREATE",
+        "webhook {webhook} cannot be called: {core}",
+        "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
+    ),
+    Refusal(
+        # openshift/apiserver-library-go: securitycontextconstraints/sccadmission
+        re.compile(r"unable to validate against any security context constraint"),
+        "POD-SCC",
+        "no OpenShift security context constraint allows them for ServiceAccount {account}",
+        "create rolebinding bevel-anyuid --clusterrole=system:openshift:scc:anyuid --serviceaccount={ns}:{account}",
+    ),
+    Refusal(
+        re.compile(r"violates PodSecurity(?: \S+: (?P<words>.+))?"),
+        "POD-SECURITY",
+        "the Pod Security level of namespace {ns} does not allow them: {words}",
+        "label namespace {ns} pod-security.kubernetes.io/enforce={level} --overwrite",
+    ),
+)
+
+#: reasons of a policy that could not be evaluated, and says nothing about the pod
+_BROKEN_POLICY = re.compile(
+    r"(?:failed|unable) to (?!verify)|.*\bdial tcp |error \w+ing |compilation error|expression .* resulted in error|internal error",
+    re.IGNORECASE,
+)
+
+#: violations that the level baseline refuses too [pod-security-admission/policy]
+_BEYOND_BASELINE = re.compile(
+    r'"baseline:|hostPath|host namespaces|hostPort|hostProcess|privileged \(|procMount|forbidden (?:sysctls|AppArmor)|seLinuxOptions'
+    r'|"Unconfined"|must not include (?:"\w+", )*"(?!(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE'
+    r'|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)")'
+)
+
+_HARDEN = "Pods of Fabric and Besu have a restricted security context with `defaults: 2026` in the preset."
+#: what a policy is about, by words in its name or message, and the field of the preset for it
+_FIELDS = (
+    (r"(?i)latest|\btags?\b|digest", "Replace the images with `pods.images` in the preset."),
+    (r"(?i)registr|\brepos?\b|repositor", "Set `pods.mirror` in the preset. `bevel-tui images` lists the images to copy."),
+    (r"(?i)pull.?secret", "Set `pods.pull_secret` in the preset."),
+    (r"(?i)\blabels?\b", "Set `pods.labels` in the preset."),
+    (r"(?i)\bannotations?\b", "Set `pods.annotations` in the preset."),
+    (r"(?i)\b(?:limits?|requests|memory|cpu)\b", "Set `pods.resources` or `pods.size` in the preset."),
+    (r"(?i)priority.?class", "Set `pods.priority_class` in the preset."),
+    (r"(?i)node.?selector|toleration|affinity", "Set `pods.node_selector`, `pods.tolerations` or `pods.affinity` in the preset."),
+    (r"(?i)storage.?class", "Set `clusters[].storage.class` in the preset."),
+    (r"(?i)run.?as|non.?root|privilege|capabilit|seccomp", _HARDEN),
+)
+#: remedy by code
+_ADVICE = {
+    "QUOTA": "Raise the ResourceQuota in namespace {ns}, or remove objects that you do not need. "
+    "To request less, set `pods.size`, `pods.resources` or `pods.volume` in the preset.",
+    "LIMIT": "Set `pods.resources` in the preset (`pods.roles.job.resources` for Jobs), or change the LimitRange in namespace {ns}.",
+    "POD-SCC": f"Allow the ServiceAccount to use the anyuid constraint. Kubernetes then creates the pods. {_HARDEN}",
+}
+
+
+class Explanation(NamedTuple):
+    """The reason for a refusal as a clause, the remedy, and the arguments for kubectl in the namespace."""
+
+    why: str
+    remedy: str
+    command: str
+
+
+def find_refusal(message: str) -> Refusal | None:
+    """Return the kind of refusal in a message of the API server. None if it is unknown."""
+    return next((refusal for refusal in _REFUSALS if refusal.words.search(message)), None)
+
+
+def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str = "default") -> Explanation:
+    """Explain a message that `refusal` matches. `account` is the ServiceAccount of the pod."""
+    match = refusal.words.search(message)
+    parts = {
+        "ns": namespace,
+        "account": account,
+        "core": extract_core_message(message),
+        "words": "no reason was given",
+        "level": find_least_level(message),
+    }
+    parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
+    raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
+    remedy = _choose_remedy(refusal.code, parts, match[0] if match else "")
+    return Explanation(refusal.why.format(**parts), remedy, raised or refusal.look.format(**parts))
+
+
+def find_least_level(message: str) -> str:
+    """Return the strictest Pod Security level that admits a pod which was refused with this message."""
+    return "privileged" if _BEYOND_BASELINE.search(message) else "baseline"
+
+
+def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
+    namespace = parts["ns"]
+    if "scopes" in parts:
+        return (
+            "Use another PriorityClass (`pods.priority_class` in the preset), or create a ResourceQuota for these scopes "
+            f"in namespace {namespace}."
+        )
+    if "priority" in parts:
+        return "Create the PriorityClass, or correct `pods.priority_class` in the preset."
+    if code == "POD-SECURITY":
+        label = f"The strictest level that admits them is {parts['level']}. Label the namespace: pod-security.kubernetes.io/enforce={parts['level']}."
+        if "hostPath" in reason:
+            return f"{label} A Fabric peer needs no host path if its chaincodes are `external` and its organization is closed."
+        return f"{label} {_HARDEN}"
+    if code != "WH-DENIED":
+        return _ADVICE[code].format(**parts) if code in _ADVICE else UNKNOWN_EVENT
+    if _BROKEN_POLICY.match(parts["words"]):
+        return NO_REMEDY + " The policy or webhook reports an error of its own, so check its configuration and its log."
+    rule = f"policy {parts['policy']}" if "policy" in parts else f"webhook {parts['webhook']}"
+    about = reason.removeprefix("blocked due to the following policies").rpartition("denied the request")[2]
+    fields = [advice for words, advice in _FIELDS if re.search(words, about)]
+    change = " ".join(fields) or "Change the pods with `pods` in the preset, or else with `pods.roles.ROLE.values`."
+    return f"The pods must comply with {rule}. {change} Otherwise, ask its owner to exclude namespace {namespace} from it."
+
+
+#: plugin/pkg/admission/resourcequota: "exceeded quota: Q, requested: pods=1, used: pods=4, limited: pods=4"
+_EXCEEDED = re.compile(r"exceeded quota: (?P<quota>[^,]+), requested: (?P<requested>.+), used: (?P<used>.+), limited: ")
+
+
+#: minimum for the number of pods, because the message does not count the pods that wait behind the refused one
+_PODS = 20
+
+
+def _quota_arguments(message: str) -> str:
+    """Arguments for kubectl that raise a quota to twice the required amount. Empty if the message does not contain
+    it."""
+    match = _EXCEEDED.search(message)
+    requested, used = (
+        (
+            {k: number(v) for k, _, v in (pair.partition("=") for pair in match[part].split(","))}
+            for part in ("requested", "used")
+        )
+        if match
+        else ({}, {})
+    )
+    if match is None or not requested or None in (*requested.values(), *used.values()):
+        return ""
+    hard = {
+        key: format_quantity(max(2 * ((value or 0) + (used.get(key) or 0)), _PODS if key == "pods" else 0))
+        for key, value in requested.items()
+    }
+    return f"patch resourcequota {match['quota']} -p '{json.dumps({'spec': {'hard': hard}}, separators=(',', ':'))}'"
+
+
+def format_quantity(number: float) -> str:
+    """Format a Kubernetes quantity, in thousandths if it is not an integer."""
+    return str(int(number)) if number == int(number) else f"{number * 1000:.0f}m"
+
+
+#: plugin/pkg/admission/resourcequota: "failed quota: Q: must specify limits.cpu for: a,b; requests.cpu for: a,b"
+_UNSPECIFIED = re.compile(
+    r"(?:failed quota: (?P<quota>[\w.-]+): )?must specify (?P<needed>[\w.]+(?:,[\w.]+)*)(?P<more>.*)"
+)
+_RESOURCE = re.compile(r"\b(?P<part>requests|limits)\.(?P<resource>[\w.-]+)")
+#: defaults for containers without their own settings. They are enough for the scripts and sidecars of ledger nodes
+_DEFAULTS = {"cpu": ("100m", "1"), "memory": ("256Mi", "2Gi"), "ephemeral-storage": ("256Mi", "4Gi")}
+
+
+def advise_limit_range(message: str, namespace: str | None) -> Remedy | None:
+    """A LimitRange with defaults, for containers that lack the resources that a quota requires."""
+    match = _UNSPECIFIED.search(message)
+    resources = {each["resource"] for each in _RESOURCE.finditer(match[0])} if match else set()
+    if match is None or not resources or not resources <= _DEFAULTS.keys():
+        return None
+    requests = ",".join(f'"{each}":"{_DEFAULTS[each][0]}"' for each in sorted(resources))
+    limits = ",".join(f'"{each}":"{_DEFAULTS[each][1]}"' for each in sorted(resources))
+    document = (
+        '{"apiVersion":"v1","kind":"LimitRange","metadata":{"name":"container-defaults"},"spec":{"limits":[{"type":"Container",'
+        f'"defaultRequest":{{{requests}}},"default":{{{limits}}}}}]}}}}'
+    )
+    quota = f"ResourceQuota {match['quota']}" if match["quota"] else "A ResourceQuota in the namespace"
+    return Remedy(
+        f"{quota} requires {', '.join(sorted({each[0] for each in _RESOURCE.finditer(match[0])}))} for every container. Create a LimitRange "
+        "with defaults. The LimitRange also applies to init containers and sidecars, for which charts often set no values. Kubernetes then creates "
+        "the pods automatically. With `pods.size` in the preset, all containers of Fabric and Besu have CPU and memory.",
+        f"echo '{document}' | {kubectl(namespace, 'create -f -')}",
+    )
