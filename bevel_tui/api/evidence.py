@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING
 from bevel_tui.records.errors import BevelError
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+    from bevel_tui.records.survey import Answer
     from bevel_tui.watch.read_evidence import ClusterReader
 
 
@@ -46,3 +48,10 @@ async def read_exposure_warnings(network: Network, kubeconfig: str | None) -> li
     from bevel_tui.deploy.probe.exposure import read_warnings
 
     return await read_warnings(network, kubeconfig)
+
+
+async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
+    """Whether the clusters would permit and admit a deployment. Nothing is changed."""
+    from bevel_tui.deploy import examine_clusters
+
+    return await examine_clusters.examine_clusters(network, options)

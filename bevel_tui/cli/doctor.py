@@ -22,7 +22,7 @@ from bevel_tui.records.survey import Answer
 )
 @options.kubeconfig
 @options.charts
-@click.option("--offline", is_flag=True, help="Do not contact resolvers or download charts.")
+@click.option("--offline", is_flag=True, help="Do not contact resolvers or clusters, and do not download charts.")
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
 @options.color
 @click.pass_context
@@ -42,7 +42,8 @@ def command(
     """Check this machine's setup: versions, Helm, the kubeconfig and its plugins, the terminal, DNS and the charts.
 
     The command checks the charts that --preset needs, or all of Bevel's charts, and downloads them to the cache if necessary.
-    It changes nothing else, and contacts clusters only if you use --roles. The exit code is 1 if there is a problem to fix.
+    With --preset, it also checks your permissions in the clusters, and tries the planned pods against their policies and
+    quotas with a dry run. It changes nothing else. The exit code is 1 if there is a problem to fix.
 
     \b
     Examples:
@@ -56,16 +57,23 @@ def command(
     from bevel_tui.output import doctor
     from bevel_tui.output.choose_renderer import results
 
+    network = options.load_network(preset, own, decide=False) if preset else None
     examination = api.doctor(
         kubeconfig=kubeconfig,
         charts=charts,
         gateway_charts=gateway_charts,
-        network=options.load_network(preset, own, decide=False) if preset else None,
+        network=network,
         online=not offline,
         progress=lambda text: click.echo(text, err=True),
     )
     answers = asyncio.run(examination)
     answers.append(_check_settings())
+    if network is not None and not offline and all(answer.status != "failed" for answer in answers):
+        from bevel_tui.api.evidence import examine_clusters
+        from bevel_tui.clusters.options import RunOptions
+
+        run_options = RunOptions(kubeconfig=kubeconfig, charts=charts, gateway_charts=gateway_charts, journal=False)
+        answers += asyncio.run(examine_clusters(network, run_options))
     if output == "json":
         sys.stdout.write(doctor.to_json(answers) + "\n")
     else:

@@ -37,7 +37,15 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
         summary = " ".join((error.message, *error.details))
         if error.code is Code.ACCESS_DENIED:
             return [Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)]
-        return [Answer(topic=_TOPIC, subject="admission", status="warning", summary=f"not tried: {summary}", remedy=error.remedy)]
+        return [
+            Answer(
+                topic=_TOPIC,
+                subject="admission",
+                status="warning",
+                summary=f"not tried: {summary}",
+                remedy=error.remedy,
+            )
+        ]
 
 
 async def _examine_run(ctx: RunContext) -> list[Answer]:
@@ -46,7 +54,9 @@ async def _examine_run(ctx: RunContext) -> list[Answer]:
         await review_permissions(ctx, ctx.decisions)
     except BevelError as error:
         summary = "; ".join(error.details) or error.message
-        answers.append(Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy))
+        answers.append(
+            Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)
+        )
     obstacles = await find_obstacles(ctx)
     for obstacle in obstacles:
         answers.append(
@@ -59,4 +69,6 @@ async def _examine_run(ctx: RunContext) -> list[Answer]:
             )
         )
     clear = [name for name in ctx.clusters if all(obstacle.cluster != name for obstacle in obstacles)]
-    return answers + [Answer(topic=_TOPIC, subject=name, status="ok", summary="refuses nothing that was tried") for name in clear]
+    return answers + [
+        Answer(topic=_TOPIC, subject=name, status="ok", summary="refuses nothing that was tried") for name in clear
+    ]

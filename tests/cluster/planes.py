@@ -258,11 +258,13 @@ class Plane:
         return [event for event in found if event["user"]["username"] == user]
 
     def mutations(self, user: str = "admin") -> Counter[str]:
-        """Mutating requests of a user so far, as ``verb resource``; access reviews are questions and do not count."""
+        """Mutating requests of a user so far, as ``verb resource``; access reviews and dry runs do not count."""
         found: Counter[str] = Counter()
         for event in self.audited(user):
             about = event.get("objectRef") or {}
             if event["verb"] in {"get", "list", "watch"} or about.get("apiGroup") == "authorization.k8s.io":
+                continue
+            if "dryRun=All" in event["requestURI"]:
                 continue
             found[f"{event['verb']} {about.get('resource')}/{about.get('name')}"] += 1
         return found

@@ -129,6 +129,10 @@ class MemoryCluster:
             self._begin(key)
         return made
 
+    async def try_create(self, obj: Mapping[str, Any]) -> dict[str, Any]:
+        self._answer()
+        return dict(obj)
+
     async def replace(self, obj: Mapping[str, Any], *, subresource: str | None = None) -> dict[str, Any]:
         self._answer()
         key = self._key(obj)

@@ -337,8 +337,8 @@ def budget(events: list[Any]) -> float:
 NAMESPACE = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "supplychain-bes"}}
 
 
-@fault("ResourceQuota", "the quota is named and the wait ends early")
-async def test_a_quota_that_allows_no_pod_ends_the_wait_early(scene: Scene) -> None:
+@fault("ResourceQuota", "the quota is named before the first change")
+async def test_a_quota_without_pods_refuses_the_deployment(scene: Scene) -> None:
     quota = {
         "apiVersion": "v1",
         "kind": "ResourceQuota",
@@ -349,9 +349,8 @@ async def test_a_quota_that_allows_no_pod_ends_the_wait_early(scene: Scene) -> N
     events = await scene.deploy()
     code, reasons = ended(events)
     assert code == 1
-    assert "tight" in "".join(line for e in events if e.type == "finding-raised" for line in e.finding.evidence)
-    assert "QUOTA" in reasons
-    assert events[-1].duration < budget(events)
+    assert "tight" in reasons and "QUOTA" in reasons
+    assert not any(event.type == "release-applied" for event in events)
 
 
 @fault("LimitRange", "the range is named and the wait ends early")

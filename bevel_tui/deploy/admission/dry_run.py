@@ -120,7 +120,9 @@ class DryRun:
                 yield self._describe(code, denials, self.namespace)
             elif code not in ("QUOTA", "LIMIT"):  # these belong to the stand-in
                 obstacle = self._describe(code, denials, planned[0])
-                cause = f"{obstacle.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
+                cause = (
+                    f"{obstacle.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
+                )
                 yield Obstacle(code, obstacle.cluster, obstacle.step, cause, obstacle.remedy, is_certain=False)
 
     def _describe(self, code: str, denials: Sequence[_Denial], namespace: str) -> Obstacle:
@@ -135,7 +137,9 @@ class DryRun:
                 remedy = "Check that the webhook's pods are running."
         elif (limit_range := advise_limit_range(worst.message, namespace)) is not None:
             why = "a ResourceQuota requires resources that they do not state"
-            command = limit_range.command.replace("--context CONTEXT", kubectl(self.access.context).removeprefix("kubectl "))
+            command = limit_range.command.replace(
+                "--context CONTEXT", kubectl(self.access.context).removeprefix("kubectl ")
+            )
             remedy = f"{limit_range.text} To create the LimitRange, run: {command}"
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
         more = f" and {len(subjects) - _NAMED} more" if len(subjects) > _NAMED else ""

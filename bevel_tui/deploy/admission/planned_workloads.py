@@ -115,7 +115,13 @@ def build_pod(workload: Object) -> MutableObject:
     ]
     volumes = {volume["name"]: volume for volume in (*(get_pod_spec(workload).get("volumes") or ()), *claims)}
     # policies may refuse a pod without a controller
-    owner = {"apiVersion": workload["apiVersion"], "kind": workload["kind"], "name": name, "uid": "0", "controller": True}
+    owner = {
+        "apiVersion": workload["apiVersion"],
+        "kind": workload["kind"],
+        "name": name,
+        "uid": "0",
+        "controller": True,
+    }
     template = get_metadata(get_spec(workload)["template"])
     return {
         "apiVersion": "v1",

@@ -38,10 +38,15 @@ async def check_quotas(
     if not quotas:
         return []
     lasting, job = _sum_planned(releases, admitted)
-    pods, claims = await client.list("v1", "Pod", namespace), await client.list("v1", "PersistentVolumeClaim", namespace)
+    pods, claims = (
+        await client.list("v1", "Pod", namespace),
+        await client.list("v1", "PersistentVolumeClaim", namespace),
+    )
     lasting.subtract(_sum_replaced(releases, pods, claims))
     return [
-        Obstacle("QUOTA", access.name, releases[0].step.id, f"ResourceQuota {namespace}/{get_name(quota)} {cause}", *rest)
+        Obstacle(
+            "QUOTA", access.name, releases[0].step.id, f"ResourceQuota {namespace}/{get_name(quota)} {cause}", *rest
+        )
         for quota in quotas
         for cause, *rest in _compare(quota, lasting, job)
     ]
@@ -55,7 +60,9 @@ def _compare(quota: Object, lasting: Usage, job: Usage) -> Iterator[tuple[str, s
         needed = taken + lasting[key] + job[key]
         if lasting[key] + job[key] <= 0 or needed <= _to_thousandths(hard):
             continue
-        is_certain = (lasting[key] > 0 and needed - job[key] > _to_thousandths(hard)) or job[key] > _to_thousandths(hard)
+        is_certain = (lasting[key] > 0 and needed - job[key] > _to_thousandths(hard)) or job[key] > _to_thousandths(
+            hard
+        )
         when = " while a Job runs" if job[key] else ""
         cause = f"allows {hard} of {name}, but the namespace needs {_format_amount(name, needed)}{when}"
         yield cause, _REMEDIES.get(name.rpartition(".")[2], "Raise the quota."), is_certain
@@ -115,7 +122,9 @@ def _measure_container(container: Object) -> Usage:
     resources = container.get("resources") or {}
     limits = resources.get("limits") or {}
     amounts = {"limits": limits, "requests": {**limits, **(resources.get("requests") or {})}}
-    return Usage({f"{part}.{name}": _to_thousandths(amount) for part in amounts for name, amount in amounts[part].items()})
+    return Usage(
+        {f"{part}.{name}": _to_thousandths(amount) for part in amounts for name, amount in amounts[part].items()}
+    )
 
 
 def _measure_claim(claim: Object) -> Usage:

@@ -8,7 +8,6 @@ from dataclasses import replace
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.deploy.admission.dry_run import STAND_IN, DryRun
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
 from bevel_tui.deploy.admission.quotas import check_quotas
@@ -59,6 +58,8 @@ async def _review_cluster(ctx: RunContext, access: Access, releases: Sequence[Pl
 
 
 async def _review_namespaces(access: Access, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    from bevel_tui.deploy.admission.dry_run import STAND_IN, DryRun  # it loads the knowledge of the diagnosis
+
     obstacles: list[Obstacle] = []
     missing = []
     for namespace in dict.fromkeys(str(release.step.namespace) for release in releases):

@@ -52,7 +52,10 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim) -> tuple[str, str]
         )
     present = get_size(planned.claim)
     if quantity(planned.size) < min(quantity(present), quantity(get_size(planned.installed))):
-        return f"{name} has {present}, and cannot shrink to {planned.size}", f"Set at least {present} in the preset ({_FIELDS})."
+        return (
+            f"{name} has {present}, and cannot shrink to {planned.size}",
+            f"Set at least {present} in the preset ({_FIELDS}).",
+        )
     return None
 
 
@@ -73,8 +76,13 @@ async def _check_expansion(access: Access, planned: PlannedClaim) -> tuple[str, 
         if storage_class is not None or "must support resize" in error.message:
             name = get_spec(planned.claim).get("storageClassName")
             command = f"{kubectl(access.context)} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"
-            remedy += f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
-        return f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {error.message}", remedy
+            remedy += (
+                f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
+            )
+        return (
+            f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {error.message}",
+            remedy,
+        )
     return None
 
 
@@ -91,5 +99,7 @@ async def _check_class(access: Access, template: Object) -> tuple[str, str] | No
         return None
     return (
         f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass",
-        f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}." if names else "Install a storage driver with a StorageClass.",
+        f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
+        if names
+        else "Install a storage driver with a StorageClass.",
     )

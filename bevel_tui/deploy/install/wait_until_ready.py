@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.deploy.install.earlier_failures import EarlierFailures
 from bevel_tui.deploy.install.outdated_pods import find_outdated_pods
@@ -23,7 +23,7 @@ from bevel_tui.records.events import FindingRaised, ResourceChanged, StepWaiting
 from bevel_tui.records.findings import Finding, insert_context
 from bevel_tui.records.objects import Object, find_owner
 from bevel_tui.records.shell import kubectl
-from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: seconds for which changes are collected before the objects are checked again
@@ -243,7 +243,17 @@ class ReleaseWait:
             if (workload in own_workloads and not is_old) or (
                 workload in needed_workloads and finding.severity == "error"
             ):
-                yield finding
+                yield self._derive_remedy(snapshot, finding)
+
+    def _derive_remedy(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+        """Return the finding with the remedy that `diagnose` gives, as far as the watched objects tell it."""
+        from bevel_tui.diagnosis.finding import mask_finding
+        from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
+
+        release = ReleaseState(str(self.step.namespace), self.step.release, 0, "", network=self.ctx.plan.network_name)
+        # the Services of other namespaces are not watched, and would count as missing
+        objects = {kind: items for kind, items in snapshot.objects.items() if kind != "Service"}
+        return mask_finding(next(derive_remedies(replace(snapshot, objects=objects, releases=(release,)), [finding])))
 
     def _find_missing_result(self, is_ready: bool, missing_products: tuple[ObjectRef, ...]) -> Finding | None:
         """Return a finding if everything is ready and the Jobs are complete, but an object that they should have created

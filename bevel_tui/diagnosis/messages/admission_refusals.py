@@ -10,9 +10,9 @@ import re
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import kubectl
-from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
+from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.records.quantities import number
 
 
@@ -123,13 +123,19 @@ _HARDEN = "Pods of Fabric and Besu have a restricted security context with `defa
 #: what a policy is about, by words in its name or message, and the field of the preset for it
 _FIELDS = (
     (r"(?i)latest|\btags?\b|digest", "Replace the images with `pods.images` in the preset."),
-    (r"(?i)registr|\brepos?\b|repositor", "Set `pods.mirror` in the preset. `bevel-tui images` lists the images to copy."),
+    (
+        r"(?i)registr|\brepos?\b|repositor",
+        "Set `pods.mirror` in the preset. `bevel-tui images` lists the images to copy.",
+    ),
     (r"(?i)pull.?secret", "Set `pods.pull_secret` in the preset."),
     (r"(?i)\blabels?\b", "Set `pods.labels` in the preset."),
     (r"(?i)\bannotations?\b", "Set `pods.annotations` in the preset."),
     (r"(?i)\b(?:limits?|requests|memory|cpu)\b", "Set `pods.resources` or `pods.size` in the preset."),
     (r"(?i)priority.?class", "Set `pods.priority_class` in the preset."),
-    (r"(?i)node.?selector|toleration|affinity", "Set `pods.node_selector`, `pods.tolerations` or `pods.affinity` in the preset."),
+    (
+        r"(?i)node.?selector|toleration|affinity",
+        "Set `pods.node_selector`, `pods.tolerations` or `pods.affinity` in the preset.",
+    ),
     (r"(?i)storage.?class", "Set `clusters[].storage.class` in the preset."),
     (r"(?i)run.?as|non.?root|privilege|capabilit|seccomp", _HARDEN),
 )
@@ -198,7 +204,9 @@ def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
     about = reason.removeprefix("blocked due to the following policies").rpartition("denied the request")[2]
     fields = [advice for words, advice in _FIELDS if re.search(words, about)]
     change = " ".join(fields) or "Change the pods with `pods` in the preset, or else with `pods.roles.ROLE.values`."
-    return f"The pods must comply with {rule}. {change} Otherwise, ask its owner to exclude namespace {namespace} from it."
+    return (
+        f"The pods must comply with {rule}. {change} Otherwise, ask its owner to exclude namespace {namespace} from it."
+    )
 
 
 #: plugin/pkg/admission/resourcequota: "exceeded quota: Q, requested: pods=1, used: pods=4, limited: pods=4"

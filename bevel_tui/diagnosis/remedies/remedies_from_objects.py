@@ -111,9 +111,13 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
 
 
 def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding:
-    """Say where the values of a network's releases come from. A command that changes something is kept."""
+    """Name the preset's fields for the pods of a network. A command that changes something is kept."""
     complaint = read_complaint(cluster, finding, finding.facts.quotation)
     if not complaint.network:
         return finding
     command = finding.command if find_effect(finding.command) != "reads" else complaint.settings.command
-    return replace_remedy(finding, get_advice(finding) + f" {complaint.settings.text}", command)
+    fields = (
+        " These settings come from `pods` in the preset: `images`, `resources`, or as the last resort `roles.ROLE.values`. "
+        "Change them there, then deploy again."
+    )
+    return replace_remedy(finding, get_advice(finding) + fields, command)

@@ -8,13 +8,12 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.files import expand_pattern
 from bevel_tui.diagnosis.messages.admission_refusals import Refusal, explain_refusal, find_refusal
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
@@ -33,7 +32,6 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
-from bevel_tui.records.quantities import number
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds for which an unready pod of a StatefulSet is normal
