@@ -26,7 +26,7 @@ _RBAC = "rbac.authorization.k8s.io"
 #: resources of a namespace that the diagnosis reads, by API group
 _DIAGNOSED = {
     "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
-    "apps": ("deployments", "replicasets"),
+    "apps": ("deployments", "replicasets", "daemonsets"),
     "discovery.k8s.io": ("endpointslices",),
     "networking.k8s.io": ("ingresses", "networkpolicies"),
 }

@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_names
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.findings import Facts, Finding, Severity
+from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.redaction import has_hint_of_secret, mask_text
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -139,6 +140,6 @@ def advise_rollback(release: str, where: str, revision: int) -> tuple[str, str]:
 
 def bevel_tui_command(network: str, words: str = "") -> str:
     """A complete bevel-tui command for a network. It first fetches the preset that is stored in the cluster."""
-    fetch_command = kubectl("bevel-tui", f"get configmap bevel-tui-{network} -o 'jsonpath={{.data.network\\.yaml}}'")
+    fetch_command = kubectl(HOME, f"get configmap bevel-tui-{network} -o 'jsonpath={{.data.network\\.yaml}}'")
     preset = f"{network}.from-cluster.yaml"  # never the name of a user's preset
     return f"{fetch_command} > {preset} && bevel-tui {words or 'deploy '}--preset {preset}"

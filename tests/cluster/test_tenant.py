@@ -15,7 +15,7 @@ import yaml
 from tests.cluster.planes import Plane, write_kubeconfig
 from tests.cluster.playing import Player
 from tests.cluster.test_faults import refused
-from tests.offline import guard_environment
+from tests.offline.attempts import guard_environment
 
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 POLICIES = "/apis/admissionregistration.k8s.io/v1"
@@ -84,9 +84,9 @@ def test_a_team_needs_no_cluster_wide_right(
         run("deploy", "--yes", "--timeout", "150s", *charts)
         assert plane.request("GET", "/api/v1/namespaces/team-records/configmaps/bevel-tui-team")
         run("check")
-        print(run("diagnose"))
+        assert "0 root problems" in run("diagnose")
         run("destroy", "--yes", "--purge-data")
         assert not plane.request("GET", "/apis/apps/v1/namespaces/one-bes/statefulsets")["items"]
-        print(plane.request("GET", "/api/v1/namespaces/one-bes/persistentvolumeclaims")["items"])
+        assert not plane.request("GET", "/api/v1/namespaces/one-bes/persistentvolumeclaims")["items"]
     finally:
         player.stop()

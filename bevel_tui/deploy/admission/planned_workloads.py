@@ -44,19 +44,18 @@ class PlannedRelease:
 async def list_planned_releases(ctx: RunContext, rendered: Mapping[str, str | None]) -> list[PlannedRelease]:
     """Return the changing releases with pods. `rendered` has the results of earlier `render_releases`. Raises BevelError."""
     models: dict[str, ReleaseStep] = {}
-    placeholders: dict[str, tuple[Object, ...]] = {}
+    by_model: dict[str, tuple[Object, ...]] = {}
     pairs = []
     for step in _list_changing_steps(ctx):
         sketch = tuple(obj for obj in manifests(step) if obj["kind"] in _KINDS)
         model = models.setdefault(_describe_shape(step, sketch), step)
-        placeholders.setdefault(model.id, sketch)
+        by_model.setdefault(model.id, sketch)
         pairs.append((step, model.id))
     real = [step for step in models.values() if step.origin != "own" and not _is_placeholder(ctx, step)]
     texts = {**rendered, **await render_releases(ctx, (step for step in real if step.id not in rendered))}
-    by_model = {
-        name: tuple(obj for obj in (objects(text) if (text := texts.get(name)) else sketch) if obj["kind"] in _KINDS)
-        for name, sketch in placeholders.items()
-    }
+    for name in by_model:
+        if text := texts.get(name):
+            by_model[name] = tuple(obj for obj in objects(text) if obj["kind"] in _KINDS)
     return [PlannedRelease(step, not ctx.decisions[step.id].records, model, by_model[model]) for step, model in pairs]
 
 

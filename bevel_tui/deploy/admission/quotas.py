@@ -45,10 +45,15 @@ async def check_quotas(
     lasting.subtract(_sum_replaced(releases, pods, claims))
     return [
         Obstacle(
-            "QUOTA", access.name, releases[0].step.id, f"ResourceQuota {namespace}/{get_name(quota)} {cause}", *rest
+            "QUOTA",
+            access.name,
+            releases[0].step.id,
+            f"ResourceQuota {namespace}/{get_name(quota)} {cause}",
+            remedy,
+            is_certain,
         )
         for quota in quotas
-        for cause, *rest in _compare(quota, lasting, job)
+        for cause, remedy, is_certain in _compare(quota, lasting, job)
     ]
 
 

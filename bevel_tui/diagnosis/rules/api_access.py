@@ -119,14 +119,18 @@ def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterat
         partly = sorted(kind for kind in cluster.unreadable if kind in cluster.objects)
         restrictions = [f"you cannot read: {', '.join(nowhere)}"] if nowhere else []
         restrictions += [f"you can read these kinds only in some namespaces: {', '.join(partly)}"] if partly else []
+        remedy = "Ask the cluster's owner for get, list and watch permissions" + (
+            "." if cluster.namespaces else ", or specify the namespaces that you can read (-n)."
+        )
+        if cluster.namespaces and all(kind in cluster.objects for kind in ("Pod", "Event", "StatefulSet", "Job")):
+            remedy = "The pods in your namespaces were diagnosed. If no finding explains a problem, ask the cluster's owner to run the diagnosis."
         yield make_finding(
             "RBAC-READ",
             cluster,
             "Cluster",
             cluster.cluster,
             f"In cluster {cluster.cluster}, {'; '.join(restrictions)}.",
-            "Ask the cluster's owner for get, list and watch permissions"
-            + ("." if cluster.namespaces else ", or specify the namespaces that you can read (-n)."),
+            remedy,
             command="kubectl --context CONTEXT auth can-i --list",
             evidence=sorted(cluster.unreadable.values())[:3],
         )

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.registry import PLATFORMS, platform
+from bevel_tui.records.network_record import HOME
 from bevel_tui.records.preset_problem import Problem, error, warning
 from bevel_tui.records.spelling_suggestions import suggest_word
 
@@ -21,7 +22,7 @@ RESERVED_NAMESPACES = {
     "ambassador": "where Ambassador is installed",
     "emissary": "where Ambassador is installed",
     "emissary-system": "where Ambassador's CRD conversion runs",
-    "bevel-tui": "where bevel-tui keeps its inventory",
+    **dict.fromkeys(("bevel-tui", HOME), "where bevel-tui keeps its inventory"),
 }
 
 
