@@ -128,6 +128,8 @@ def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
 
         errors.show(refusal, is_warning=True)
     _refuse_destructive(changes)
+    if codes := ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle)):
+        raise BevelError(Code.NOT_ADMITTED, f"The clusters would refuse a part of this deployment ({codes}).")
     return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
 
 

@@ -16,6 +16,8 @@ from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.deploy.admission.obstacle import Obstacle
+from bevel_tui.deploy.admission.review import find_obstacles
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.decision import Action, Decision, may_change
@@ -153,6 +155,8 @@ class Change:
     remedy: str = ""
     #: only records that do not identify these clusters say that keys are lost
     is_presumed: bool = False
+    #: the diagnosis code of the reason why the cluster would refuse the step, such as ``POD-SECURITY``
+    obstacle: str = ""
 
 
 async def find_changes(
@@ -210,10 +214,22 @@ async def find_changes(
                 )
                 for name, organizations in list_forgotten_clusters(run).items()
             ]
+            all_changes = _add_obstacles(all_changes, await find_obstacles(ctx))
             return all_changes + [_removal_change(run, step) for step in ctx.schedule.removals]
     finally:
         await watcher.close()
         await close_connections(run.clusters.values())
+
+
+def _add_obstacles(changes: list[Change], obstacles: list[Obstacle]) -> list[Change]:
+    """Add a refusal for each certain obstacle, and the others to the causes of their steps."""
+    for obstacle in obstacles:
+        if obstacle.is_certain:
+            changes = [*changes, Change(obstacle.step, "refuse", str(obstacle), "refuse", obstacle=obstacle.code)]
+        else:
+            warning = f"; warning: {obstacle}"
+            changes = [replace(c, cause=c.cause + warning) if c.step == obstacle.step else c for c in changes]
+    return changes
 
 
 async def _describe_change(ctx: RunContext, step: Step, decision: Decision) -> Change:

@@ -9,6 +9,7 @@ from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.observe import CachedCluster
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import interrupted_checks, inventory
+from bevel_tui.deploy.admission.review import refuse_obstacles
 from bevel_tui.deploy.compare import foreign_releases
 from bevel_tui.deploy.compare.step_actions import decide_steps
 from bevel_tui.deploy.decide import loss_gate
@@ -52,7 +53,7 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     loss_gate.enforce(run.history.verdicts)
     await review_permissions(ctx, ctx.decisions)
     await external_dns_credentials.refuse(ctx)
-    await render_each_chart(ctx)
+    await refuse_obstacles(ctx, await render_each_chart(ctx))
     return ctx
 
 

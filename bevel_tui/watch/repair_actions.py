@@ -13,6 +13,7 @@ from bevel_tui.kube.job_copies import CONTROLLER_LABELS, copy_job
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.argocd import application_of
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.network_record import inventory_name
 from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec
 from bevel_tui.records.shell import helm, kubectl, quoted
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
@@ -107,7 +108,7 @@ class _Tools:
     def ours(self, words: str, network: str) -> str:
         """Return a bevel-tui command for a network, with the preset from the network's inventory."""
         preset = f"{network}.from-cluster.yaml"  # must not overwrite a preset of the user
-        read_preset = f"-n {HOME} get configmap {HOME}-{network} -o 'jsonpath={{.data.network\\.yaml}}'"
+        read_preset = f"-n {HOME} get configmap {inventory_name(network)} -o 'jsonpath={{.data.network\\.yaml}}'"
         return f"{self.kubectl} {read_preset} > {preset} && bevel-tui {words} --preset {preset}{self._file}"
 
 
