@@ -48,7 +48,12 @@ def test_organization_is_removed_in_reverse_order_of_needs() -> None:
     gone = find_removal_steps(*plans(network(), network(carrier=False)))
     assert gone.early == ()
     names = [step.id.removeprefix(PREFIX) for step in gone.late]
-    assert [name.rpartition("/")[2] for name in names] == ["member-carrier-1", "genesis", "carrier-bes"]
+    assert [name.rpartition("/")[2] for name in names] == [
+        "member-carrier-1",
+        "genesis",
+        "ledger-policies",
+        "carrier-bes",
+    ]
     by_id = {step.id: step for step in gone.late}
     assert all(need in by_id for step in gone.late for need in step.needs)
     assert isinstance(gone.late[-1], NamespaceStep)
@@ -66,7 +71,11 @@ def test_what_releases_share_stays_with_those_that_stay() -> None:
 def test_what_makes_room_goes_first() -> None:
     old, new = plans(network(), network())
     gone = find_removal_steps(old, new, anew={"carrier"})
-    assert {s.release for s in gone.early if isinstance(s, ReleaseStep)} == {"member-carrier-1", "genesis"}
+    assert {s.release for s in gone.early if isinstance(s, ReleaseStep)} == {
+        "member-carrier-1",
+        "genesis",
+        "ledger-policies",
+    }
     assert gone.late == ()
     everything = find_removal_steps(old, new, anew=None)
     assert {s.id.removeprefix(PREFIX) for s in everything.early} >= {s.id for s in old if isinstance(s, ReleaseStep)}

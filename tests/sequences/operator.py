@@ -32,10 +32,11 @@ class Operator:
     """Works in the current folder. `preset` is the document in `PRESET`, `deployed` the one of the last successful
     deployment."""
 
-    def __init__(self, shell: Shell, world: World, audit: Audit, platform: str, clusters: int) -> None:
+    def __init__(self, shell: Shell, world: World, servers: dict[str, Any], platform: str, clusters: int) -> None:
         self.shell = shell
         self.world = world
-        self.audit = audit
+        self.servers = servers
+        self.audit = Audit(servers)
         self.platform = platform
         #: all presets so far
         self.presets: list[dict[str, Any]] = []
@@ -153,4 +154,4 @@ async def at_work(platform: str, clusters: int, loop: VirtualLoop) -> AsyncItera
     async with served as running:
         session = environment(KUBECONFIG=str(running.kubeconfig), KUBECACHEDIR=str(Path("kube-cache").absolute()))
         with session:
-            yield Operator(Shell(loop), running.conductor.world, Audit(running.clusters), platform, clusters)  # type: ignore[attr-defined]
+            yield Operator(Shell(loop), running.conductor.world, running.clusters, platform, clusters)  # type: ignore[attr-defined]

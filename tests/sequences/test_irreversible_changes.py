@@ -10,6 +10,9 @@ from typing import Any
 
 import pytest
 
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.stop_pause_retry import RunControl
 from tests.sequences.judge import is_of_helm, is_record
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.player import play_story
@@ -168,3 +171,54 @@ async def test_a_gateway_stays_for_the_routes_of_others(operator: Operator) -> N
     await succeed(operator, "kubectl --context east -n default delete -f route.json")
     await succeed(operator, f"{DESTROY} --purge-data")
     assert "emissary-ingress" not in list_names(operator, "east", "Deployment")
+
+
+def keep_founder(document: dict[str, Any], network: str, founder: str) -> dict[str, Any]:
+    return {**document, "name": network, "organizations": [{**document["organizations"][0], "name": founder}]}
+
+
+@told("besu", 1)
+async def test_kept_records_survive_rollbacks_and_other_networks(operator: Operator) -> None:
+    own, other = keep_founder(operator.preset, "trade", "alpha"), keep_founder(operator.preset, "test", "delta")
+    for preset, options in ((own, ""), (other, " --purge-data")):
+        operator.write_preset(preset, preset["name"])
+        await succeed(operator)
+        await succeed(operator, DESTROY + options)
+    operator.write_preset(own, "trade")
+    kept = read_data(operator, "east", "alpha-bes")
+    control = RunControl()
+    async for event in api.deploy(operator.network, RunOptions(journal=False), control=control):
+        if event.type == "release-applied" and not control.rollback:
+            control.stop(rollback=True)
+    assert control.rollback and read_data(operator, "east", "alpha-bes") == kept
+    assert "bevel-tui-trade.founding" in list_names(operator, "east", "ConfigMap", "bevel-tui")
+
+    renamed = {**own, "clusters": [{"name": "eu", "context": "east"}]}
+    operator.write_preset(
+        {**renamed, "organizations": [{**own["organizations"][0], "cluster": "eu"}]}, "east is named eu"
+    )
+    await agree(operator, "Name cluster eu east again")
+
+    def lose_keys(request: Any) -> None:
+        if request.method == "POST" and request.path.endswith("/leases"):
+            for name in list_names(operator, "east", "Secret", "alpha-bes"):
+                operator.servers["east"].store.remove("secrets", "alpha-bes", name)
+
+    operator.write_preset(own, "trade")
+    operator.servers["east"].faults.append(lose_keys)
+    assert (await operator.deploy()).code == 2, "the keys vanished between the first verdict and the Lease"
+    assert not list_names(operator, "east", "Secret", "alpha-bes")
+    assert any("secrets east/alpha-bes/" in loss for loss in operator.audit.losses), "the audit notices such a loss"
+
+
+@told("besu", 1)
+async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Operator) -> None:
+    exposed = {**operator.preset, "gateway": {"type": "ambassador"}}
+    exposed["clusters"] = [{"name": "east", "context": "east", "domain": "auto"}]
+    for network, founder, options in (("trade", "alpha", ""), ("test", "delta", " --purge-data")):
+        operator.write_preset(keep_founder(exposed, network, founder), network)
+        await succeed(operator)
+        assert "the ledger of network trade contains its address" in await succeed(operator, DESTROY + options)
+    operator.write_preset(keep_founder(exposed, "trade", "alpha"), "trade")
+    await succeed(operator, f"{DESTROY} --purge-data")
+    assert "emissary-ingress" not in list_names(operator, "east", "Service")
