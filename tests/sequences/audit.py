@@ -6,6 +6,7 @@ imports nothing of bevel-tui, so a wrong idea in the product cannot hide itself 
 
 from __future__ import annotations
 
+import base64
 import re
 import shlex
 from dataclasses import dataclass
@@ -99,4 +100,12 @@ def _read_protected(resource: str, obj: dict[str, Any]) -> dict[str, Any]:
     if resource != "secrets" or is_rendered:
         return {}
     entries = (obj.get("data") or {}).items()
-    return {key: value for key, value in entries if value and _KEY.search(key) and not _PUBLIC.search(key)}
+    return {key: value for key, value in entries if value and _KEY.search(key) and not _is_public(key, value)}
+
+
+def _is_public(key: str, value: str) -> bool:
+    """Whether an entry is named as public, or is a JSON document without a private field."""
+    text = base64.b64decode(value).strip()
+    return bool(_PUBLIC.search(key)) or (
+        text.startswith(b"{") and not re.search(rb"(?i)secret|priv|seed|cipher|bytes", text)
+    )

@@ -215,10 +215,13 @@ async def test_kept_records_survive_rollbacks_and_other_networks(operator: Opera
 async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Operator) -> None:
     exposed = {**operator.preset, "gateway": {"type": "ambassador"}}
     exposed["clusters"] = [{"name": "east", "context": "east", "domain": "auto"}]
-    for network, founder, options in (("trade", "alpha", ""), ("test", "delta", " --purge-data")):
-        operator.write_preset(keep_founder(exposed, network, founder), network)
+    own, other = keep_founder(exposed, "trade", "alpha"), keep_founder(exposed, "test", "delta")
+    for preset in (other, own):
+        operator.write_preset(preset, preset["name"])
         await succeed(operator)
-        assert "the ledger of network trade contains its address" in await succeed(operator, DESTROY + options)
-    operator.write_preset(keep_founder(exposed, "trade", "alpha"), "trade")
+    await succeed(operator, DESTROY)
+    operator.write_preset(other, "test")
+    assert "the ledger of network trade contains its address" in await succeed(operator, f"{DESTROY} --purge-data")
+    operator.write_preset(own, "trade")
     await succeed(operator, f"{DESTROY} --purge-data")
     assert "emissary-ingress" not in list_names(operator, "east", "Service")

@@ -44,6 +44,10 @@ LOOK = 5.0
 SKEW = 3600.0
 
 
+def _read_clock() -> float:
+    return time.time()  # looked up at each call, so that a virtual clock applies
+
+
 def build_identity(run: str) -> str:
     """Return the identity of the holder: ``user@host:pid:run:place``. `place` identifies the machine of the process id."""
     try:
@@ -103,7 +107,7 @@ def lease_ref(network: str) -> ObjectRef:
     return ObjectRef("coordination.k8s.io/v1", "Lease", object_name(network), HOME)
 
 
-async def delete_dead_lease(client: Cluster, network: str, now: Callable[[], float] = time.time) -> None:
+async def delete_dead_lease(client: Cluster, network: str, now: Callable[[], float] = _read_clock) -> None:
     """Delete the Lease that an interrupted run left, if there is one. Raises ApiError.
 
     This function does not wait, so it only deletes a Lease that is expired with any possible clock difference.
@@ -139,7 +143,7 @@ class Lease:
         *,
         lost: Callable[[str], None],
         tell: Callable[[str], None] = lambda text: None,
-        now: Callable[[], float] = time.time,
+        now: Callable[[], float] = _read_clock,
     ) -> None:
         self._tell = tell
         self._client = client
