@@ -57,8 +57,9 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
         if network.vault is not None and ref.kind == "Secret":
             continue
         data = saved.get((ref.kind, ref.namespace, ref.name))
-        # a password may be empty, but not all private values
-        if data is None or (produced.private and not any(data.get(key) for key in produced.private)):
+        # A password may be empty, but not all private values. Closed organizations have none in ConfigMaps.
+        private_keys = produced.private if ref.kind == "Secret" else ()
+        if data is None or (private_keys and not any(data.get(key) for key in private_keys)):
             missing[ref] = None
     return tuple(missing)
 

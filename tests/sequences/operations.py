@@ -55,7 +55,9 @@ async def destroy(operator: Operator, _: Random) -> bool:
 
 @operation(3)
 async def backup(operator: Operator, _: Random) -> bool:
-    await operator.back_up()
+    is_fresh = operator.history[-2:] == [f"bevel-tui deploy --preset {PRESET} --yes", "sleep 30"]
+    if (saved := await operator.back_up()).code and is_fresh:
+        raise ViolationError("a new network can be backed up", str(saved))
     return True
 
 

@@ -216,6 +216,7 @@ async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Ope
     exposed = {**operator.preset, "gateway": {"type": "ambassador"}}
     exposed["clusters"] = [{"name": "east", "context": "east", "domain": "auto"}]
     own, other = keep_founder(exposed, "trade", "alpha"), keep_founder(exposed, "test", "delta")
+    other["clusters"] = [{"name": "east", "context": "east", "domain": "east.example.test"}]
     for preset in (other, own):
         operator.write_preset(preset, preset["name"])
         await succeed(operator)

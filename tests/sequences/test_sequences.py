@@ -29,7 +29,7 @@ SEQUENCES = [
     ("fabric", 2, "give-up-cluster/1"),
     ("indy", 1, "destroy/1"),
     ("quorum", 1, "uninstall-release/1"),
-    ("substrate", 1, "destroy/1"),
+    ("substrate", 1, "backup/1,destroy/1"),
     ("substrate", 1, "delete-keys/15"),
 ]
 #: random sequences in addition, for each platform
