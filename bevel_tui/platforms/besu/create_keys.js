@@ -67,16 +67,16 @@ function writeFiles(folder, texts) {
 }
 
 function createNode(folder) {
-  const [node, account, password] = [createKey(), createKey(), readOption("accountPassword")];
+  const [node, account, accountPassword] = [createKey(), createKey(), readOption("accountPassword")];
   const accountAddress = "0x" + account.address.toString("hex");
   writeFiles(folder, {
     nodekey: node.secret.toString("hex"),
     "nodekey.pub": node.publicKey.toString("hex"),
     address: node.address.toString("hex"),
     accountAddress,
-    accountPassword: password,
+    accountPassword,
     accountPrivateKey: "0x" + account.secret.toString("hex"),
-    accountKeystore: JSON.stringify(encryptKey(account, password)),
+    accountKeystore: JSON.stringify(encryptKey(account, accountPassword)),
   });
   return { address: node.address, accountAddress };
 }
