@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from bevel_tui.clusters.state.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
+from bevel_tui.deploy.compare.changed_workloads import is_newer
 from bevel_tui.diagnosis.rules.network_policies import matches_selector
 from bevel_tui.network import rules
 from bevel_tui.network.load import parse, validate_data
@@ -284,3 +285,7 @@ def test_planned_values_cannot_be_overridden() -> None:
 def test_wrong_settings_are_named(more: dict[str, Any], code: str) -> None:
     network, problems = validate_data(make_document(**more))
     assert code in [problem.code for problem in (rules.problems(network) if network else problems)]
+
+
+def test_newer_version_is_recognized_behind_a_mirror() -> None:
+    assert is_newer("hyperledger/besu:24.1.0", f"{MIRROR}/docker.io/hyperledger/besu:23.10.2")

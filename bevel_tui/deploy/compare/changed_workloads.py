@@ -17,6 +17,7 @@ from bevel_tui.diagnosis.object_fields import containers, selects
 from bevel_tui.helm.release_records import decode
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.transport import FIELD_MANAGER
+from bevel_tui.platforms.common.pod_policy import qualify_image
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Object, get_labels, get_metadata, get_pod_spec, get_spec
 from bevel_tui.records.shell import kubectl
@@ -31,8 +32,7 @@ _HELM_MARK = "f:meta.helm.sh/release-name"
 _CONTROLLERS = "kube-"
 #: attempts to replace an object that others change at the same time
 _ATTEMPTS = 10
-#: without the registry and path, which a mirror changes
-_VERSION = re.compile(r"^(?:.*/)?(?P<repository>[^/]+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
+_VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
 
 
 async def changed_workload(
@@ -216,7 +216,12 @@ async def _has_run(client: Cluster, ref: ObjectRef, live: Object, image: str) ->
 def is_newer(image: str, other: str) -> bool:
     """Whether an image has a higher version than another one of the same repository. False if this is unknown."""
     first_match, second_match = _VERSION.match(image), _VERSION.match(other)
-    if first_match is None or second_match is None or first_match["repository"] != second_match["repository"]:
+    if first_match is None or second_match is None:
+        return False
+    shorter, longer = sorted(
+        (f"/{qualify_image(match['repository'])}" for match in (first_match, second_match)), key=len
+    )
+    if not longer.endswith(shorter):  # a mirror only adds a prefix
         return False
     first, second = ([int(part) for part in match["version"].split(".")] for match in (first_match, second_match))
     return first > second

@@ -1,0 +1,43 @@
+"""A warning about volumes whose files a node cannot write when it stops running as root.
+
+Kubernetes gives the files of a volume to the pod's ``fsGroup``, but not for all types. It is no refusal, because the
+user may have changed the owner already.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.pod_settings import has_restricted_pods
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.events import Notice
+from bevel_tui.records.objects import get_spec
+
+_TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
+
+
+async def warn_of_root_owned_volumes(run: Run) -> None:
+    """Emit a notice for each cluster with such volumes, if this run restricts the pods of a running network."""
+    former_state = run.history.former_state
+    if former_state is None or has_restricted_pods(former_state.applied) or not has_restricted_pods(run.network):
+        return
+    for name, access in run.clusters.items():
+        namespaces = {
+            namespace_of(run.network, one) for one in run.network.organizations if one.cluster == name and one.managed
+        }
+        try:
+            volumes = [get_spec(volume) for volume in await access.client.list("v1", "PersistentVolume")]
+        except ApiError:
+            continue
+        folders = sorted(
+            volume[kind]["path"]
+            for volume in volumes
+            for kind in _TYPES_WITHOUT_GROUP
+            if kind in volume and (volume.get("claimRef") or {}).get("namespace") in namespaces
+        )
+        if folders:
+            text = (
+                f"The nodes in cluster {name} will stop running as root, but Kubernetes does not give them the files in "
+                f"{', '.join(folders)}. When a node fails with 'permission denied', run `chown -R 1000:1000` on its folder."
+            )
+            run.emit(Notice(level="warning", cluster=name, text=text))
