@@ -22,6 +22,7 @@ from bevel_tui.deploy.permission_review import review_permissions
 from bevel_tui.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.deploy.remove.destroy import found_releases, is_present
 from bevel_tui.deploy.replan import make_final_plan
+from bevel_tui.deploy.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.run_context import Checks, Handoffs, RunContext, Schedule, Tools
 from bevel_tui.deploy.run.run_lifecycle import Run
@@ -88,6 +89,7 @@ async def _plan_run(run: Run) -> tuple[Step, ...]:
     await run.open({cluster for step in run.plan.steps if step.managed for cluster in acting_in(step)})
     await make_final_plan(run)
     await lift_budgets(run)
+    await warn_of_root_owned_volumes(run)
     obsolete_steps = run.history.removals.steps
     installed_releases = await found_releases(run, obsolete_steps)
     present = tuple([step for step in obsolete_steps if await is_present(run, step, installed_releases, purge=True)])

@@ -11,7 +11,7 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kube.client import KubeClient, ref_of
 from bevel_tui.network.model import Network
-from bevel_tui.records.events import ReleaseApplied, RunFinished
+from bevel_tui.records.events import Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.plan.test_pod_settings import make_network
@@ -72,3 +72,25 @@ async def test_one_small_node_gets_small_pods_and_no_strict_budget(tmp_path: Pat
         assert await deploy(make_fabric(3), running.kubeconfig) == {"ledger-policies"}
         (strict,) = await client.list("policy/v1", "PodDisruptionBudget", "one")
     assert (lifted["spec"]["maxUnavailable"], strict["spec"]["maxUnavailable"]) == ("100%", 1)
+
+
+async def test_restricting_running_nodes_warns_of_host_folders(tmp_path: Path) -> None:
+    more = {
+        "gateway": {"type": "none"},
+        "organizations": [{"name": "one", "cluster": "east", "besu": {"validators": 1, "members": 0}}],
+    }
+    async with (
+        serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as running,
+        await KubeClient.connect("east", str(running.kubeconfig)) as client,
+    ):
+        await deploy(make_network("besu", defaults=2024, **more), running.kubeconfig)
+        for namespace in ("one-bes", "other"):
+            spec = {"hostPath": {"path": f"/data/{namespace}"}, "claimRef": {"namespace": namespace, "name": "data"}}
+            await client.create(
+                {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": namespace}, "spec": spec}
+            )
+        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        events = [event async for event in api.deploy(make_network("besu", **more), options)]
+    (warning,) = [event.text for event in events if isinstance(event, Notice) and "/data/" in event.text]
+    assert "/data/one-bes" in warning and "/data/other" not in warning
+    assert isinstance(events[-1], RunFinished) and events[-1].exit_code == 0
