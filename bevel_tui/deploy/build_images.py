@@ -75,7 +75,8 @@ async def _is_running(build: ImageBuild, clusters: Mapping[str, Access]) -> bool
         if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
             continue
         if any(
-            container.get("image") == build.image for container in deployment["spec"]["template"]["spec"]["containers"]
+            container.get("image", "").endswith(build.image)
+            for container in deployment["spec"]["template"]["spec"]["containers"]
         ):
             return True
     return False

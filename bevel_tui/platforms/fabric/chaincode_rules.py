@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.fabric import names
 from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse, parse_policy
-from bevel_tui.platforms.fabric.settings import Chaincode
+from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import UNUSABLE, Problem, YamlPath, error, warning
 from bevel_tui.records.spelling_suggestions import suggest_word
@@ -163,7 +164,7 @@ def _check_external(network: Network, chaincode: Chaincode, path: YamlPath) -> I
             f"peers build {chaincode.name} with Docker, which is not available in clusters that use containerd; `external` does not need Docker",
         )
         return
-    if chaincode.source is not None and chaincode.registry is None:
+    if chaincode.source is not None and not re.fullmatch(REGISTRY, chaincode.registry or ""):
         yield error(
             "chaincode-registry",
             (*path, "source"),

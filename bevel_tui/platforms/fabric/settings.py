@@ -17,6 +17,8 @@ ChannelName = Annotated[str, Field(max_length=11, pattern=r"^[a-z]([a-z0-9-]*[a-
 #: a part of a URL in a script: without characters that have a meaning in shells or URLs
 Word = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._~-]+$")]
 Path = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._/-]+$")]
+#: a host, perhaps with a port, and the folders before an image's name
+REGISTRY = r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$"
 SignaturePolicy = Annotated[str, Field(max_length=512, pattern=r"^[A-Za-z]+ *\([A-Za-z0-9.,'() -]+\)$")]
 
 
@@ -167,12 +169,7 @@ class Chaincode(Model):
         None,
         description="Folder with the Go, Node.js or Java code, relative to the preset's file. `deploy` builds an image from it.",
     )
-    registry: (
-        Annotated[
-            str, Field(max_length=200, pattern=r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$")
-        ]
-        | None
-    ) = Field(
+    registry: Annotated[str, Field(max_length=200, pattern=REGISTRY)] | None = Field(
         None,
         description="Where `deploy` pushes the image of `source`, for example registry.example.com/team. Default: `registry.server`.",
     )

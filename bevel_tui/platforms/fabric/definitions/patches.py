@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import json
+
 from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
 from bevel_tui.records.shell import read_script
 
 # Releases store these names, so they never change.
 LEDGER_SEQUENCE = "fabric-ledger-sequence"
 SERVER_ID = "fabric-server-id"
+SERVER_READINESS = "fabric-server-readiness"
 CHANNEL_JOB = "fabric-channel-job"
 APPROVED_COLLECTIONS = "fabric-approved-collections"
 
 COLLECTIONS_FILE = "/opt/pdc/collections_config.json"
+SERVER_PROBE = {"tcpSocket": {"port": 9999}, "periodSeconds": 2}
 
 
 def read_sequence_lines() -> list[str]:
@@ -43,6 +47,19 @@ def pass_server_id(tree: Tree) -> Tree:
     )
 
 
+def probe_server(tree: Tree) -> Tree:
+    """Let a server be ready only when it listens, so that code that does not start leaves the previous pod running.
+
+    [fabric-external-chaincode/templates/deployment.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)ports:\n +- containerPort: 9999\n",
+        rf"\1readinessProbe: {json.dumps(SERVER_PROBE)}\n\g<0>",
+        what="the port of a chaincode server",
+    )
+
+
 def name_job_after_channel(tree: Tree) -> Tree:
     """Put the channel into the name of the Job, so that a chaincode can have one for each channel. [fabric-chaincode-*/templates]"""
     return replace_in_templates(
@@ -68,6 +85,7 @@ def check_approved_collections(tree: Tree) -> Tree:
 PATCHES = {
     LEDGER_SEQUENCE: take_sequence_from_ledger,
     SERVER_ID: pass_server_id,
+    SERVER_READINESS: probe_server,
     CHANNEL_JOB: name_job_after_channel,
     APPROVED_COLLECTIONS: check_approved_collections,
 }

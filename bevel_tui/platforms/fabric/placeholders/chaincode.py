@@ -11,7 +11,14 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, asking_peer
-from bevel_tui.platforms.fabric.definitions.patches import CHANNEL_JOB, LEDGER_SEQUENCE, SERVER_ID, read_sequence_lines
+from bevel_tui.platforms.fabric.definitions.patches import (
+    CHANNEL_JOB,
+    LEDGER_SEQUENCE,
+    SERVER_ID,
+    SERVER_PROBE,
+    SERVER_READINESS,
+    read_sequence_lines,
+)
 from bevel_tui.platforms.fabric.patch_names import CLOSED_CONSOLE, INIT_ONCE, KEPT_APPROVAL, NO_JOB_TOKEN
 from bevel_tui.platforms.fabric.patched_scripts import read_approval_check
 from bevel_tui.records.objects import MutableObject
@@ -191,6 +198,8 @@ def server(chart: Chart) -> list[MutableObject]:
     )
     if SERVER_ID in chart.step.patches:
         container["env"].insert(1, {"name": "CORE_CHAINCODE_ID_NAME", "value": chart.text("chaincode.ccid")})
+    if SERVER_READINESS in chart.step.patches:
+        container["readinessProbe"] = SERVER_PROBE
     container["ports"] = [{"containerPort": 9999}]
     template = manifest_builders.pod(
         _pod_labels(chart, name, name),

@@ -18,7 +18,7 @@ import struct
 import tarfile
 import zlib
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
@@ -28,7 +28,13 @@ from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
-from bevel_tui.platforms.fabric.definitions.patches import APPROVED_COLLECTIONS, CHANNEL_JOB, LEDGER_SEQUENCE, SERVER_ID
+from bevel_tui.platforms.fabric.definitions.patches import (
+    APPROVED_COLLECTIONS,
+    CHANNEL_JOB,
+    LEDGER_SEQUENCE,
+    SERVER_ID,
+    SERVER_READINESS,
+)
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role, split_by_channel
@@ -149,17 +155,20 @@ class Chaincodes(View):
             planned += [secret] if secret else []
             releases = releases_of(self.network, organization)[chaincode.name]
             installs: list[ReleaseStep] = []
-            for release in releases.get("server", ()):
-                server = self.server(organization, chaincode, release)
-                servers[organization.name] = server.id
-                planned.append(server)
             for release in releases["install"]:
                 installs.append(self.install(organization, chaincode, release, installs, secret))
-            planned += installs
-            for release in releases["approve"]:
-                approval = self.approve(organization, chaincode, release, installs)
-                approvals.setdefault(release.channel, []).append(approval.id)
-                planned.append(approval)
+            own_approvals = {r.channel: self.approve(organization, chaincode, r, installs) for r in releases["approve"]}
+            for channel, approval in own_approvals.items():
+                approvals.setdefault(channel, []).append(approval.id)
+            for release in releases.get("server", ()):
+                server = self.server(organization, chaincode, release)
+                if (
+                    chaincode.source is not None
+                ):  # calls fail from its replacement until the commit, so it is replaced last
+                    server = replace(server, needs=(*server.needs, *(step.id for step in own_approvals.values())))
+                servers[organization.name] = server.id
+                planned.append(server)
+            planned += [*installs, *own_approvals.values()]
         for definition in split_by_channel(self.network, chaincode):
             planned += self.commit(definition, approvals[definition.channel], servers)
         return planned
@@ -348,7 +357,7 @@ class Chaincodes(View):
             "service": {"servicetype": "ClusterIP"},
         }
         needs = (self.step_id(organization, self.of_role(organization, "ca")[0].name),)
-        patches = () if chaincode.source is None else (SERVER_ID,)
+        patches = () if chaincode.source is None else (SERVER_ID, SERVER_READINESS)
         step = restrict_pods(self.plan_release(organization, release, values, needs, patches), organization)
         return exempt_from_mirror(step, image) if image and chaincode.source else step
 

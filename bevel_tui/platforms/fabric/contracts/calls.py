@@ -1,0 +1,219 @@
+"""Fabric's module `contracts`: who calls which chaincode on which channel, and the results for users."""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.fabric.contracts import messages
+from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
+from bevel_tui.platforms.fabric.contracts.gateway import Committed, Gateway, open_gateway
+from bevel_tui.platforms.fabric.contracts.messages import Proposal
+from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
+from bevel_tui.platforms.fabric.definitions.sources import read_versions
+from bevel_tui.platforms.fabric.ledger.ledger_identities import read_fields
+from bevel_tui.platforms.fabric.names import chaincodes, channels, has_system_channel, split_by_channel
+from bevel_tui.platforms.fabric.settings import Chaincode, Channel
+from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, ContractResult, ContractSource
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.ledger import DetailValue
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.preset_problem import printable
+from bevel_tui.records.spelling_suggestions import suggest_word
+
+__all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_contracts", "query", "read_client_files"]
+
+OPTIONS = frozenset({"channel", "user", "transient", "endorsers", "registry", "collections", "policy"})
+#: the peers' own chaincode that keeps the definitions, and a function that the contract API of every language has
+LIFECYCLE, METADATA = "_lifecycle", "org.hyperledger.fabric:GetMetadata"
+_NOT_RUN = "The sandbox does not run your code: it accepts every call, stores no data and returns nothing."
+
+
+async def list_contracts(network: Network, access: ContractAccess) -> Sequence[Contract]:
+    """The preset's chaincodes on the channels of this operator's organizations."""
+    own_names = {organization.name for organization in network.organizations if organization.managed}
+    own_channels = {channel.name for channel in channels(network) if own_names.intersection(channel.participants)}
+    return [
+        Contract(name=one.name, channel=name)
+        for one in chaincodes(network)
+        for name in one.channels
+        if name in own_channels
+    ]
+
+
+async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
+    """Report the definition that the channel has after a deployment."""
+    name = choose_name(network, source)
+    chaincode = next(one for one in chaincodes(read_versions(network)) if one.name == name)
+    channel, organization = _choose_place(
+        network, access, ContractCall(contract=name, channel=source.channel, organization=source.organization)
+    )
+    details: dict[str, DetailValue] = {"image": str(chaincode.external and chaincode.external.image)}
+    note = _NOT_RUN if access.is_simulated(organization.cluster) else ""
+    try:
+        async with open_gateway(network, access, organization) as gateway:
+            definition = (await _read_definitions(gateway, channel.name)).get(name, b"")
+        details = {
+            "version": messages.read_text(definition, 3),
+            "sequence": str(messages.read_number(definition, 2)),
+            **details,
+        }
+    except BevelError as error:
+        note = f"The chaincode is deployed, but this machine cannot call it yet. {error.message}"
+    return ContractResult(
+        contract=name,
+        channel=channel.name,
+        organization=organization.name,
+        cluster=organization.cluster,
+        details=details,
+        note=note,
+    )
+
+
+async def query(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+    """Call a function at one peer."""
+    channel, organization = _choose_place(network, access, call)
+    proposal = _make_proposal(call, channel)
+    async with open_gateway(network, access, organization, call.user) as gateway:
+        await _require_chaincode(network, gateway, proposal)
+        payload = await gateway.evaluate(proposal)
+    return _make_result(access, proposal, organization, payload)
+
+
+async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+    """Send a transaction, and wait until the organization's peer has committed it."""
+    channel, organization = _choose_place(network, access, call)
+    proposal = _make_proposal(call, channel)
+    async with open_gateway(network, access, organization, call.user) as gateway:
+        if call.contract:
+            await _require_chaincode(network, gateway, proposal)
+            committed = await gateway.submit(proposal)
+        else:
+            proposal, committed = await _send_test(network, gateway, channel.name)
+    endorsed = committed.endorsed
+    event_name, event_payload = endorsed.event
+    return replace(
+        _make_result(access, proposal, organization, endorsed.result if call.contract else b""),
+        transaction=committed.transaction,
+        block=committed.block,
+        events=(ContractEvent(name=event_name, values=decode_payload(event_payload)),) if event_name else (),
+        details={"endorsers": tuple(sorted(msp.removesuffix("MSP") for msp in endorsed.endorsers))},
+    )
+
+
+async def _send_test(network: Network, gateway: Gateway, channel: str) -> tuple[Proposal, Committed]:
+    """A transaction that changes nothing: of the channel's first chaincode if it uses the contract API, or else of the peers' own."""
+    chaincode = next((one for one in chaincodes(network) if channel in one.channels), None)
+    if chaincode is None:
+        proposal = Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b""))
+        return proposal, await gateway.submit(proposal)
+    proposal = Proposal(channel, chaincode.name, (METADATA,))
+    try:
+        await gateway.evaluate(proposal)
+    except BevelError:
+        proposal = Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinition", messages.encode((1, chaincode.name))))
+    return proposal, await gateway.submit(proposal)
+
+
+def _choose_place(network: Network, access: ContractAccess, call: ContractCall) -> tuple[Channel, Organization]:
+    """The channel of a call, and the organization that sends it. Those that run the chaincode come first. Raises BevelError."""
+    if has_system_channel(network):
+        raise BevelError(
+            Code.USAGE,
+            "Fabric 2.2 peers have no Gateway service.",
+            remedy="Call chaincodes with the `peer` command (`fabric.cli: true`).",
+        )
+    chaincode = next((one for one in chaincodes(network) if one.name == call.contract), None)
+    candidates = [channel for channel in channels(network) if chaincode is None or channel.name in chaincode.channels]
+    if chaincode is not None:
+        candidates.sort(key=lambda channel: chaincode.channels.index(channel.name))
+    if call.channel:
+        names = [channel.name for channel in candidates]
+        candidates = [channel for channel in candidates if channel.name == call.channel]
+        if not candidates:
+            owner = f"Network {network.name}" if chaincode is None else f"Chaincode {chaincode.name}"
+            raise BevelError(
+                Code.USAGE,
+                f"{owner} has no channel {printable(call.channel)}.",
+                remedy=f"Use one of: {', '.join(names)}.",
+            )
+    senders = {o.name: o for o in network.organizations if o.managed and call.organization in ("", o.name)}
+    for channel in candidates:
+        members = [
+            senders[name]
+            for name in (*_list_hosts(network, chaincode, channel), *channel.participants)
+            if name in senders
+        ]
+        if members:
+            return channel, next((member for member in members if member.cluster in access.clusters), members[0])
+    raise BevelError(
+        Code.USAGE,
+        f"{call.organization or 'Your organization'} does not participate in channel {candidates[0].name}.",
+        remedy=f"Its participants are: {', '.join(candidates[0].participants)}.",
+    )
+
+
+def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel) -> Sequence[str]:
+    definitions = () if chaincode is None else split_by_channel(network, chaincode)
+    return next((definition.organizations for definition in definitions if definition.channel == channel.name), ())
+
+
+def _make_proposal(call: ContractCall, channel: Channel) -> Proposal:
+    if call.contract and not call.function:
+        raise BevelError(Code.USAGE, f"A call of {printable(call.contract)} needs the name of a function.")
+    for name in call.endorsers:
+        if name not in channel.participants:
+            message = f"{printable(name)} cannot endorse, because it does not participate in channel {channel.name}."
+            raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(channel.participants)}.")
+    endorsers = [f"{name}MSP" for name in dict.fromkeys(call.endorsers)]
+    return Proposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
+
+
+async def _require_chaincode(network: Network, gateway: Gateway, proposal: Proposal) -> None:
+    """A chaincode that the preset lacks can be called if the channel has it, as in an adopted network. Raises BevelError(USAGE)."""
+    if any(chaincode.name == proposal.chaincode for chaincode in chaincodes(network)):
+        return
+    names = await _read_definitions(gateway, proposal.channel)
+    if proposal.chaincode not in names:
+        raise BevelError(
+            Code.USAGE,
+            f"Channel {proposal.channel} has no chaincode {printable(proposal.chaincode)}{suggest_word(proposal.chaincode, names)}",
+            remedy="Correct the name or the channel, or deploy the chaincode: bevel-tui contract deploy FOLDER",
+        )
+
+
+async def _read_definitions(gateway: Gateway, channel: str) -> dict[str, bytes]:
+    """The channel's definitions by name [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]."""
+    answer = await gateway.evaluate(Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
+    return {messages.read_text(definition, 1): definition for definition in read_fields(answer).get(1, ())}
+
+
+def _make_result(
+    access: ContractAccess, proposal: Proposal, organization: Organization, payload: bytes
+) -> ContractResult:
+    return ContractResult(
+        contract=proposal.chaincode,
+        function=str(proposal.arguments[0]),
+        result=decode_payload(payload),
+        channel=proposal.channel,
+        organization=organization.name,
+        cluster=organization.cluster,
+        note=_NOT_RUN if access.is_simulated(organization.cluster) else "",
+    )
+
+
+def decode_payload(payload: bytes) -> Any:
+    """A chaincode's answer as JSON data: an object or a list if it is one, or else its text. Other bytes are ``{"base64": ...}``."""
+    try:
+        text = payload.decode()
+    except UnicodeDecodeError:
+        return {"base64": base64.b64encode(payload).decode()}
+    try:
+        # a text such as 1e5 or 0.10 must stay what it is
+        return json.loads(text, parse_constant=str) if text.lstrip()[:1] in ("{", "[") else text or None
+    except (ValueError, RecursionError):
+        return text

@@ -1,0 +1,69 @@
+// A client for the Fabric Gateway SDK (https://hyperledger.github.io/fabric-gateway/), written by bevel-tui connect.
+//
+//   npm install
+//   node client.mjs                                        prints the height of the channel
+//   node client.mjs query  CHAINCODE FUNCTION [ARGUMENT]...
+//   node client.mjs invoke CHAINCODE FUNCTION [ARGUMENT]...
+//
+// settings.json names the peer and the identity. The variable CHANNEL chooses another channel, and PEER_ADDRESS another address.
+import { createPrivateKey } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import * as grpc from '@grpc/grpc-js';
+import { connect, hash, signers } from '@hyperledger/fabric-gateway';
+
+const file = (name) => new URL(name, import.meta.url);
+const settings = JSON.parse(readFileSync(file('settings.json'), 'utf8'));
+const [verb, chaincode, name, ...args] = process.argv.slice(2);
+const channel = process.env.CHANNEL ?? settings.chaincodes[chaincode] ?? settings.channel;
+const text = (bytes) => new TextDecoder().decode(bytes);
+
+if (verb !== undefined && !(['query', 'invoke'].includes(verb) && name)) {
+  console.error('usage: node client.mjs [query|invoke CHAINCODE FUNCTION [ARGUMENT]...]');
+  process.exit(2);
+}
+if (!existsSync(file(settings.key))) {
+  console.error(`Fabric answers only signed calls. Run bevel-tui connect again with: --force --identity ${settings.identity}`);
+  process.exit(2);
+}
+if (settings.note) console.error(settings.note);
+
+const client = new grpc.Client(process.env.PEER_ADDRESS ?? settings.address, grpc.credentials.createSsl(Buffer.from(settings.tlsCa)), {
+  'grpc.ssl_target_name_override': settings.host,
+});
+const within = (seconds) => () => ({ deadline: Date.now() + seconds * 1000 });
+const gateway = connect({
+  client,
+  identity: { mspId: settings.mspId, credentials: readFileSync(file(settings.certificate)) },
+  signer: signers.newPrivateKeySigner(createPrivateKey(readFileSync(file(settings.key)))),
+  hash: hash.sha256,
+  evaluateOptions: within(30),
+  endorseOptions: within(60),
+  submitOptions: within(30),
+  commitStatusOptions: within(120),
+});
+
+try {
+  const network = gateway.getNetwork(channel);
+  if (verb === 'query') {
+    console.log(text(await network.getContract(chaincode).evaluateTransaction(name, ...args)));
+  } else if (verb === 'invoke') {
+    // For private data, add: transientData: { key: 'value' }
+    const submitted = await network.getContract(chaincode).submitAsync(name, { arguments: args });
+    const status = await submitted.getStatus();
+    if (!status.successful) throw new Error(`transaction ${status.transactionId} is invalid: code ${status.code}`);
+    console.error(`transaction ${status.transactionId} is in block ${status.blockNumber}`);
+    console.log(text(submitted.getResult()));
+  } else {
+    const { common } = await import('@hyperledger/fabric-protos');
+    const info = common.BlockchainInfo.deserializeBinary(await network.getContract('qscc').evaluateTransaction('GetChainInfo', channel));
+    console.log(`channel ${channel} has ${info.getHeight()} blocks; chaincodes: ${Object.keys(settings.chaincodes).join(', ') || 'none'}`);
+  }
+} catch (error) {
+  console.error(error.message);
+  for (const detail of Array.isArray(error.details) ? error.details : []) console.error(`${detail.mspId} at ${detail.address}: ${detail.message}`);
+  if (error.code === grpc.status.UNAVAILABLE && settings.portForward) console.error(`The network has no gateway. First run: ${settings.portForward}`);
+  process.exitCode = 1;
+} finally {
+  gateway.close();
+  client.close();
+}

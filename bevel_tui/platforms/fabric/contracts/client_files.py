@@ -1,0 +1,114 @@
+"""The client program that `bevel-tui connect` writes, for the Fabric Gateway SDK for Node.js.
+
+The program is the same for every network. Addresses, certificates and names are in its settings file.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.fabric.contracts.gateway import (
+    ADMINISTRATOR,
+    PEER_PORT,
+    list_peers,
+    name_pod,
+    read_authority,
+    read_signer,
+)
+from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel
+from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.records.contracts import ClientIdentity
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.shell import kubectl
+
+RUN_CLIENT = "cd client && npm install && node client.mjs"
+_PACKAGE = {
+    "private": True,
+    "engines": {"node": ">=22.12"},
+    "dependencies": {
+        "@grpc/grpc-js": "^1.14.0",
+        "@hyperledger/fabric-gateway": "^1.12.1",
+        "@hyperledger/fabric-protos": "^0.3.0",
+    },
+}
+
+
+async def read_client_files(
+    network: Network, access: ContractAccess, identity: ClientIdentity | None
+) -> Mapping[str, str]:
+    """The files of the folder ``client``. Only `identity` adds a certificate and a private key. Raises BevelError."""
+    if has_system_channel(network):
+        raise BevelError(
+            Code.USAGE,
+            "Fabric 2.2 peers have no Gateway service, which the client program needs.",
+            remedy="Omit --identity.",
+        )
+    organization = _choose_organization(network, access, identity)
+    user = (identity.user if identity else "") or ADMINISTRATOR
+    files = {
+        "client/client.mjs": Path(__file__).with_name("client.mjs").read_text("utf-8"),
+        "client/package.json": json.dumps(_PACKAGE, indent=2) + "\n",
+        "client/settings.json": json.dumps(await _read_settings(network, access, organization, user), indent=2) + "\n",
+        "client/.gitignore": "*.key\nnode_modules/\n",
+    }
+    if identity is not None:
+        signer = await read_signer(network, access, organization, user)
+        files |= {
+            f"client/{organization.name}-{user}.crt": signer.certificate.decode(),
+            f"client/{organization.name}-{user}.key": signer.key.decode(),
+        }
+    return files
+
+
+def _choose_organization(network: Network, access: ContractAccess, identity: ClientIdentity | None) -> Organization:
+    own = [
+        organization
+        for organization in network.organizations
+        if organization.managed and fabric_roles(organization).peers
+    ]
+    for organization in own:
+        if organization.name == identity.organization if identity else organization.cluster in access.clusters:
+            return organization
+    message = (
+        f"{identity.organization} has no peer for a client."
+        if identity
+        else "None of your organizations has a peer for a client."
+    )
+    raise BevelError(
+        Code.USAGE, message, remedy=f"Organizations with peers: {', '.join(o.name for o in own) or 'none'}."
+    )
+
+
+async def _read_settings(
+    network: Network, access: ContractAccess, organization: Organization, user: str
+) -> dict[str, Any]:
+    peer = (await list_peers(network, access, organization))[0]
+    settings: dict[str, Any] = {"address": f"{peer.endpoint.host}:{peer.endpoint.port}", "host": peer.endpoint.host}
+    if peer.target is None:
+        command = kubectl(network.cluster(organization.cluster).context, View(network).namespace(organization))
+        settings |= {
+            "address": f"127.0.0.1:{PEER_PORT}",
+            "portForward": f"{command} port-forward {name_pod(peer)} {PEER_PORT}",
+        }
+    elif access.is_simulated(organization.cluster):
+        address, port = peer.target.dialer.route(peer.target.via, peer.target.port)
+        settings |= {
+            "address": f"{address}:{port}",
+            "note": "The sandbox does not run your code: every call returns nothing.",
+        }
+    own_channels = [channel.name for channel in channels(network) if organization.name in channel.participants]
+    places = {one.name: [name for name in one.channels if name in own_channels] for one in chaincodes(network)}
+    return settings | {
+        "mspId": msp_id(organization),
+        "identity": f"{organization.name}/{user}",
+        "certificate": f"{organization.name}-{user}.crt",
+        "key": f"{organization.name}-{user}.key",
+        "channel": next(iter(own_channels), ""),
+        "chaincodes": {name: names[0] for name, names in places.items() if names},
+        "tlsCa": await read_authority(access, peer),
+    }
