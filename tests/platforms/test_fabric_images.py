@@ -14,6 +14,7 @@ from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common.version_facts import read_current
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.simulated.refusals import find_refusal
 from bevel_tui.records.objects import Object
@@ -68,7 +69,7 @@ def test_other_versions_are_refused(version: str) -> None:
 def test_a_new_network_has_only_fixed_images_of_their_makers() -> None:
     network = fabric(platform={"chaincodes": CHAINCODES[1:]}, vault=VAULT)
     used = {container["image"] for container in list_containers(*plan_releases(network).values())}
-    assert f"docker.io/hyperledger/fabric-peer:{images.CURRENT_VERSION}" in used
+    assert f"docker.io/hyperledger/fabric-peer:{read_current('fabric')}" in used
     assert [image for image in used if not re.fullmatch(r"(docker|quay)\.io/[a-z/-]+:v?\d+\.\d+\.\d+", image)] == []
 
 

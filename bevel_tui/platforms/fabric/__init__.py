@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.version_facts import read_current
 from bevel_tui.platforms.common.volumes import Volume
-from bevel_tui.platforms.fabric.images import CURRENT_VERSION, choose_ca_image, choose_tools_image
+from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_image
 from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
@@ -41,7 +42,7 @@ PLATFORM = Platform(
     vault_ca=True,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     settings_not_asked=("channels", "chaincodes"),
-    new_settings=lambda network: {"version": CURRENT_VERSION},
+    new_settings=lambda network: {"version": read_current("fabric")},
     subjects=True,
     profiles_as_yaml=True,
     members_in_genesis=True,

@@ -66,7 +66,7 @@ _WITH_MAKERS_TOOLS: dict[str, tuple[Changes, tuple[str, ...]]] = {
         },
         (NO_DOWNLOADS, SOURCE_PACKAGE),
     ),
-    "fabric-chaincode-commit": (_FOR_ALL, (NO_DOWNLOADS,)),
+    "fabric-chaincode-commit": ({**_FOR_ALL, "commitchaincode": ContainerChange(folders=("/root",))}, (NO_DOWNLOADS,)),
     "fabric-operations-console": (
         {
             **_FOR_ALL,
