@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import sys
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -170,6 +171,10 @@ def _read_request(given: dict[str, Any]) -> dict[str, Any]:
 
     key = None
     if given["key_env"] is not None or given["key_file"] is not None:
+        if re.fullmatch(r"(0x)?[0-9a-fA-F]{64}", given["key_env"] or given["key_file"] or ""):
+            raise click.UsageError(
+                "Do not put the key itself on a command line. Specify the variable or file that contains it."
+            )
         try:
             key = SecretRef(env=given["key_env"], file=given["key_file"])
         except ValidationError:  # its text would repeat a key that was given instead of a name

@@ -310,7 +310,7 @@ class SettingsDefaults(Mapping[str, Any]):
         """A setting. A subcommand asks for its part by name and gets the same object."""
         from bevel_tui.cli.common.command_names import COMMANDS
 
-        return SettingsDefaults(self._found) if name in COMMANDS else super().get(name, default)
+        return SettingsDefaults(self._found) if name in (*COMMANDS, "invoke", "query") else super().get(name, default)
 
 
 def _load_settings() -> tuple[dict[str, Any], BevelError | None]:

@@ -57,6 +57,7 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
     nodes: dict[tuple[str, str], dict[str, Any]] = {}
     files = {name: (_TEMPLATES / f"{name}.tpl").read_text("utf-8") for name in ("client.py", "connection.py")}
     files["requirements.txt"] = "web3>=7,<9\n"
+    files[".gitignore"] = "*.key\n*.token\n.venv/\n"
     contexts = {cluster.name: cluster.context for cluster in network.clusters}
     for endpoint in (endpoint for endpoint in endpoints if endpoint.probe in ("json-rpc", "ws")):
         node = nodes.setdefault(

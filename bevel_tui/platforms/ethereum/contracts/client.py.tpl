@@ -1,13 +1,14 @@
 """A first program for this network.
 
     python client.py                                   sends a test transaction and lists the contracts
-    python client.py CONTRACT FUNCTION [ARGUMENT]...   calls a function; arguments other than strings are JSON
+    python client.py CONTRACT FUNCTION [ARGUMENT]...   calls a function; numbers, arrays and structs are JSON
 """
 
 import json
 import sys
 
 from connection import CLIENT, connect, get_contract
+from web3 import Web3
 from web3.exceptions import Web3Exception
 from web3.logs import DISCARD
 
@@ -20,6 +21,12 @@ def wait_for(w3, transaction):
     return receipt
 
 
+def parse_argument(kind, text):
+    if kind == "address":
+        return Web3.to_checksum_address(text)
+    return text if kind == "string" or (kind.startswith("bytes") and "[" not in kind) else json.loads(text)
+
+
 def call_function(w3, name, function_name, *texts):
     contract = get_contract(w3, name)
     for function in contract.find_functions_by_name(function_name):
@@ -27,10 +34,7 @@ def call_function(w3, name, function_name, *texts):
             break
     else:
         sys.exit(f"{name} has no function {function_name} with {len(texts)} arguments")
-    arguments = [
-        text if parameter["type"] == "string" or text.startswith("0x") and "int" not in parameter["type"] else json.loads(text)
-        for parameter, text in zip(function.abi["inputs"], texts)
-    ]
+    arguments = [parse_argument(parameter["type"], text) for parameter, text in zip(function.abi["inputs"], texts)]
     if function.abi["stateMutability"] in ("view", "pure"):
         print(function(*arguments).call())
         return
@@ -56,5 +60,5 @@ def main():
 if __name__ == "__main__":
     try:
         main()
-    except (Web3Exception, OSError) as error:
+    except (Web3Exception, OSError, ValueError) as error:
         sys.exit(f"error: {error}")

@@ -39,6 +39,17 @@ METHODS = frozenset(
 )
 
 
+class NoCodeRuns(Refused):
+    """The answer to a call of a contract. It has the form of a revert, whose reason client libraries show."""
+
+    def __init__(self) -> None:
+        from eth_abi.abi import encode
+
+        super().__init__(f"Execution reverted ({NO_CODE_RUNS})")
+        #: Solidity's ``Error(string)``
+        self.data = f"0x08c379a0{encode(['string'], [NO_CODE_RUNS]).hex()}"
+
+
 @dataclass(frozen=True, slots=True)
 class Accounts:
     """The accounts after `transactions`. `allocations` is the field `alloc` of the genesis."""
@@ -94,7 +105,7 @@ class Accounts:
         if method == "eth_getCode":
             return self.find_code(address)
         if self.find_code(address) != "0x" or not address.startswith("0x"):
-            raise Refused(NO_CODE_RUNS)
+            raise NoCodeRuns
         return "0x" if method == "eth_call" else "0x" + "0" * 64
 
 

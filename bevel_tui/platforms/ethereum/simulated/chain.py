@@ -440,6 +440,8 @@ def answer(ledger: Ledger, component: Component, body: Any) -> Any:
     params = body.get("params")
     try:
         result = _call_method(ledger, node, body["method"], params if isinstance(params, list) else [])
+    except accounts.NoCodeRuns as revert:
+        return {**reply, "error": {"code": 3, "message": str(revert), "data": revert.data}}
     except managers.Refused as refusal:
         return {**reply, "error": {"code": -32000, "message": str(refusal)}}
     if result is NotImplemented:

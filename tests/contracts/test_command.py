@@ -1,0 +1,43 @@
+"""What `bevel-tui contract` refuses before it reaches a cluster."""
+
+from __future__ import annotations
+
+import pytest
+
+from bevel_tui import locations
+from bevel_tui.cli import main
+
+CALL = ["contract", "invoke", "assets", "count", "--preset", "besu-two-clusters"]
+KEY = "ab" * 32
+
+
+def run_command(capsys, *arguments: str) -> tuple[int, str]:
+    with pytest.raises(SystemExit) as end:
+        main(None, list(arguments))
+    return end.value.code, capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        ["--key-env", KEY],
+        ["--key-file", f"0x{KEY}"],
+        ["--key-env", f"0x{KEY}0"],
+        ["--key-env", "A", "--key-file", "b"],
+        ["--transient", KEY],
+        ["--transient", "price=@/nonexistent"],
+    ],
+)
+def test_wrong_option_is_refused_without_repeating_secrets(capsys, options):
+    code, error = run_command(capsys, *CALL, *options)
+    assert code == 2
+    assert options[0] in error or "variable or file" in error
+    assert KEY not in error
+
+
+def test_calls_use_the_kubeconfig_of_the_settings(capsys):
+    locations.settings_file().parent.mkdir(parents=True, exist_ok=True)
+    locations.settings_file().write_text("kubeconfig: /nonexistent/from-settings\n")
+    code, error = run_command(capsys, *CALL)
+    assert code == 3
+    assert "/nonexistent/from-settings" in error
