@@ -26,6 +26,7 @@ NOT_HERE = {
     r"bevel-tui deploy .*=MY-EAST": "the reader's clusters: tests/deploy/test_gateway_names.py deploys with --domain auto",
     r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "another ledger than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
+    r"\.venv/bin/python client\.py": "the environment is not installed: tests/contracts/test_sandbox.py runs both commands",
     r"solc ": "a compiler: the stage has its output",
     r"bevel-tui contract .*--registry": "a Fabric network and an image builder, and Besu's network is deployed here",
     r"bevel-tui adopt ": "a network that others deployed: tests/adopt deploys some",
