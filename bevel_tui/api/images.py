@@ -19,6 +19,7 @@ async def list_images(
 ) -> tuple[NeededImage, ...]:
     """Every image that this operator's pods use, also those of checks, backups and renewals. No cluster is read.
 
+    Images that a deployment builds are omitted.
     The charts are fetched and rendered. Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
     `progress` gets sentences about downloads.
     """
@@ -27,14 +28,18 @@ async def list_images(
     from bevel_tui.deploy.backends import choose_charts
     from bevel_tui.helm.choose_driver import choose
     from bevel_tui.network.defaults import resolve_defaults
+    from bevel_tui.platforms.registry import platform
 
     options = options or RunOptions()
     charts = choose_charts(network, options, {})
     if progress is not None:
         charts.report_to(progress)
-    return await needed_images.list_images(
+    images = await needed_images.list_images(
         resolve_defaults(network), _list_releases(network), charts, await choose(options.helm)
     )
+    sources = platform(network.platform.type).sources()
+    built = tuple(build.image for build in sources.list_builds(network)) if sources else ()
+    return tuple(image for image in images if not image.source.endswith(built))
 
 
 def list_charts(network: Network) -> tuple[NeededChart, ...]:

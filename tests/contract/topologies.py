@@ -465,6 +465,33 @@ MORE += (
 )
 
 
+_OWN_CODE = {
+    "name": "asset",
+    "source": "asset",
+    "registry": "registry.example.com/team",
+    "channels": ["trade", "audit"],
+    "collections": [{"name": "prices", "organizations": ["north"]}],
+    "init": ["Init"],
+}
+MORE += (
+    Topology(
+        "fabric-own-code",
+        "fabric",
+        slice(0),
+        _document(
+            {
+                "type": "fabric",
+                "channels": [{"name": "trade", "batch": {"timeout": "1s"}}, {"name": "audit"}],
+                "chaincodes": [_OWN_CODE],
+            },
+            {"type": "none"},
+            [{"name": "north", "cluster": "east", "fabric": {"orderers": 1, "peers": 1}}],
+            clusters=EAST_WEST[:1],
+        ),
+    ),
+)
+
+
 def _grown(name: str, kind: dict[str, Any], before: list[dict[str, Any]], now: list[dict[str, Any]]) -> Topology:
     gateway = {"type": "haproxy" if kind["type"] == "fabric" else "ambassador"}
     more: dict[str, Any] = {"clusters": EAST_WEST, "registry": REGISTRY, "vault": VAULT, "placement": PLACEMENT}

@@ -72,6 +72,7 @@ PLATFORM = Platform(
         "chart_patches": "bevel_tui.platforms.fabric.chart_patches",
         "connection": "bevel_tui.platforms.fabric.connection",
         "sources": "bevel_tui.platforms.fabric.definitions.sources",
+        "contracts": "bevel_tui.platforms.fabric.contracts.calls",
         "planner": "bevel_tui.platforms.fabric.steps.planner",
         "history": "bevel_tui.platforms.fabric.history",
         "changes": "bevel_tui.platforms.fabric.steps.network_changes",
