@@ -16,8 +16,6 @@ BEVEL_VERSIONS = ("2.2.2", "2.5.4")
 #: every later patch release of these lines has the same settings
 _SUPPORTED = re.compile(r"2\.2\.2|2\.5\.(?:[4-9]|[1-9][0-9])|3\.1\.(?:0|[1-9][0-9]?)")
 SUPPORTED_VERSIONS = "2.5.x (2.5.4 or later), 3.1.x or 2.2.2"
-#: the version of a new network: the latest release of the long-term line
-CURRENT_VERSION = "2.5.16"
 
 BEVEL_CA = "ghcr.io/hyperledger/bevel-fabric-ca"
 BEVEL_COUCHDB = "ghcr.io/hyperledger/bevel-fabric-couchdb"

@@ -269,7 +269,7 @@ class Fabric(PlatformSettings):
     @classmethod
     def _check_version(cls, version: str) -> str:
         if not images.is_supported(version):
-            raise ValueError(f"must be {images.SUPPORTED_VERSIONS}, for example {images.CURRENT_VERSION}")
+            raise ValueError(f"must be {images.SUPPORTED_VERSIONS}")
         return version
 
     def choose_probe_image(self, network: Network) -> str | None:
