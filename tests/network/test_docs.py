@@ -17,6 +17,7 @@ TEXT = (Path(__file__).parents[2] / "docs" / "presets.md").read_text(encoding="u
 HEADINGS = {
     "": "The document",
     "Besu": "platform: Besu",
+    "FundedAccount": "platform.accounts[]",
     "Quorum": "platform: GoQuorum",
     "Fabric": "platform: Fabric",
     "Channel": "platform.channels[]",
