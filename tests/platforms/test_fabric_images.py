@@ -128,6 +128,11 @@ def test_nodes_get_the_proxy_only_for_a_console(defaults: int, console: bool, ha
     assert len(ingress["spec"]["rules"]) == 1 + has_proxy
 
 
+def test_bevels_nodes_keep_the_proxy() -> None:
+    peer = plan_releases(make_network(2026, version="2.5.4"))[f"{FOUNDER}/peer0"]
+    assert any(endpoint.id.endswith("/proxy") for endpoint in peer.endpoints)
+
+
 def test_new_servers_have_readiness_probes_and_no_docker() -> None:
     releases = plan_releases(make_network())
     for name in ("supplychain-ca", "orderer1", "peer0"):

@@ -80,8 +80,13 @@ _WITH_MAKERS_TOOLS: dict[str, tuple[Changes, tuple[str, ...]]] = {
 
 
 def has_grpc_web(network: Network) -> bool:
-    """Whether orderers and peers have the gRPC-Web proxy. Only a console needs it, and its image has no version."""
-    return not network.has_current_defaults or any(fabric_roles(member).console for member in network.organizations)
+    """Whether orderers and peers have the gRPC-Web proxy. Only a console needs it.
+
+    Its image has no version and exists only for amd64, like Bevel's own. A network with those keeps its endpoints.
+    """
+    if not (network.has_current_defaults and images.has_makers_nodes(network)):
+        return True
+    return any(fabric_roles(member).console for member in network.organizations)
 
 
 def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
