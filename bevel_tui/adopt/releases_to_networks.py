@@ -11,8 +11,10 @@ from typing import Any, get_args
 from pydantic import ValidationError
 
 from bevel_tui.adopt.read_releases import ClusterContents
+from bevel_tui.adopt.volume_sizes import describe_volumes
+from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Cluster, Gateway, Network
-from bevel_tui.network.rules import problems
+from bevel_tui.network.rules import is_refusal
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.adoption_records import Description, InstalledRelease, Member, Place
 from bevel_tui.platforms.common.module_protocols import Adoption
@@ -130,22 +132,12 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
         names[cluster.context] = slug if slug not in names.values() else f"{slug[:59]}-{len(names) + 1}"
     try:
         document, unknown = _build_document(kind, clusters, description, names, name)
-        network = Network.model_validate(document)
     except ValidationError as error:
-        lines = tuple(
-            f"{format_path(tuple(validation_error['loc']))}: {validation_error['msg']}"
-            for validation_error in error.errors()
-        )
-        raise BevelError(
-            Code.USAGE,
-            "The clusters contain settings that a preset does not support.",
-            details=lines,
-            remedy="Nothing was written.",
-        ) from None
+        raise _unsupported_error(f"{format_path(tuple(e['loc']))}: {e['msg']}" for e in error.errors()) from None
+    network = _validate_document(document)
+    if roles := describe_volumes(network, description.members):
+        network = _validate_document({**document, "pods": {"roles": roles}})
     unknown = [(path, sentence) for path, sentence in unknown if not _is_needless(path, network)]
-    wrong = (
-        (format_path(problem.path), problem.message) for problem in problems(network) if problem.severity == "error"
-    )
     return Adopted(
         network=network,
         unknown=(
@@ -153,9 +145,27 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
             *unknown,
             *_report_incomplete(clusters, places),
             *_in_git(clusters, places),
-            *wrong,
         ),
         managers=running.managers,
+    )
+
+
+def _validate_document(document: dict[str, Any]) -> Network:
+    """Return the Network. Raises BevelError(USAGE) with all reasons why the other commands would refuse its preset."""
+    network, problems = validate_data(document)
+    errors = [f"{format_path(problem.path)}: {problem.message}" for problem in problems if is_refusal(problem)]
+    if network is None or errors:
+        raise _unsupported_error(errors)
+    return network
+
+
+def _unsupported_error(details: Iterable[str]) -> BevelError:
+    return BevelError(
+        Code.USAGE,
+        "The clusters contain settings that a preset does not support.",
+        details=tuple(details),
+        remedy="Nothing was written. If the network has more clusters or namespaces, specify all of them. "
+        "bevel-tui status and bevel-tui diagnose work without a preset.",
     )
 
 

@@ -131,6 +131,9 @@ def _explain_unknown_key(path: YamlPath, e: Mapping[str, Any]) -> Problem:
     key = str(path[-1])
     tag = e["loc"][len(path) - 1] if path[:-1] in TAGGED else None
     if tag is not None:  # only the branch that was chosen
+        owners = [p["properties"]["type"]["const"] for p in parents if key in p.get("properties", {})]
+        if owners:
+            return error("unknown-key", path, f"`{key}` is a setting of {', '.join(owners)}, not of {tag}")
         parents = [p for p in parents if p.get("properties", {}).get("type", {}).get("const") == tag]
     known_keys = {name: node for parent in parents for name, node in parent.get("properties", {}).items()}
     nearest_key = find_nearest(key, sorted(known_keys))

@@ -128,14 +128,19 @@ def test_vault_is_described_without_its_token() -> None:
 
 def test_contexts_that_sound_alike_are_two_clusters() -> None:
     one, two = (
-        besu("a-bes", 1, "validator-1", cluster="prod.east"),
-        besu("b-bes", 1, "m", copied=True, cluster="prod/east"),
+        besu("a-bes", 1, "validator-1", cluster="prod.east", provider="ambassador", externalUrlSuffix="a.test"),
+        besu("b-bes", 1, "m", copied=True, cluster="prod/east", provider="ambassador", externalUrlSuffix="b.test"),
     )
     network = describe([found(one, context="prod.east"), found(two, context="prod/east")]).network
     assert [(cluster.name, cluster.context) for cluster in network.clusters] == [
         ("prod-east", "prod.east"),
         ("prod-east-2", "prod/east"),
     ]
+
+
+def test_no_preset_is_written_that_other_commands_refuse() -> None:
+    one, two = besu("a-bes", 1, "validator-1"), besu("b-bes", 1, "m", copied=True, cluster="west")
+    assert refused(found(one), found(two, context="west")).details[0].startswith("gateway")
 
 
 def test_what_no_preset_can_say_is_told_by_its_place() -> None:
@@ -309,3 +314,19 @@ async def test_failed_installations_count_if_their_objects_exist() -> None:
         "east/one-bes/validator-3": "bevel-tui treats it as installed",
         "east/one-bes/validator-4": "bevel-tui ignores it",
     }
+
+
+def test_a_size_that_all_validators_share_is_carried_over() -> None:
+    place = besu("one-bes", 1, "validator-1", "validator-2")
+    genesis, *nodes = place.releases
+
+    def adopt_sizes(*sizes: str) -> Any:
+        sized = [
+            replace(n, values={**n.values, "storage": {"size": size}}) for n, size in zip(nodes, sizes, strict=True)
+        ]
+        network = describe([found(replace(place, releases=[genesis, *sized]))]).network
+        assert "pods-adopted" not in {problem.code for problem in problems(network)}
+        return {role: settings.volume for role, settings in network.pods.roles.items()}
+
+    assert adopt_sizes("30Gi", "30Gi") == {"validator": "30Gi"}
+    assert adopt_sizes("30Gi", "40Gi") == adopt_sizes("2Gi", "2Gi") == {}

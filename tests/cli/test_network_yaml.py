@@ -10,6 +10,7 @@ from click.testing import CliRunner
 from bevel_tui.cli import cli
 from bevel_tui.network import load
 from bevel_tui.network.bevel_yaml.read import canonical
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -28,7 +29,7 @@ def test_out_and_in_again(tmp_path: Path) -> None:
     assert f"written to {back}" in err
     again, before = load.load(str(back)), canonical(load.load("fabric-two-clusters"))
     assert again.organizations == before.organizations
-    assert again.platform == before.platform
+    assert again.platform == resolve_defaults(before).platform
     _, out, _ = run("import", there)
     assert load.parse(out) == again
 

@@ -208,6 +208,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("defaults", 2024), ("organizations.1.name", "coldstorage")], {(E, "storage-word", "organizations[1].name")}),
     (FABRIC, [("defaults", 2024), ("organizations.1.name", "storageco")], {(E, "storage-word", "organizations[1].name")}),
     (BESU, [("organizations.1.name", "coldstorage")], set()),
+    (BESU, [("monitoring", None)], {(W, "monitoring-empty", "monitoring")}),
     # names that others gave
     (BESU, [("organizations.1.name", "coldstorage"), ("organizations.1.state", "existing")], {
         (W, "storage-word", "organizations[1].name")

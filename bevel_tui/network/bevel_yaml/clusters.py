@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, Node, Part, Reading
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records import spelling_suggestions
+from bevel_tui.records.pods import MIRROR_PATTERN
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.shell import quoted
 
@@ -122,6 +123,31 @@ def read_registry(reading: Reading, own_images: str | None) -> dict[str, Any] | 
     if username_ref is None or password_ref is None:
         return None
     return {"server": server, "username": username_ref, "password": password_ref}
+
+
+def find_mirror(reading: Reading) -> str | None:
+    """The preset's `pods.mirror`: network.docker.url, if it is a private registry with copies of Bevel's images."""
+    url = reading.network.get("docker").text("url")
+    location = url.rpartition("://")[2].rstrip("/")
+    has_own_images = PLATFORMS[reading.network.text("type")].bevel_yaml().own_images is not None
+    is_private = registry_host(url) not in (None, DOCKER_HUB, "ghcr.io")
+    return (
+        location
+        if has_own_images and is_private and re.fullmatch(MIRROR_PATTERN, location) and len(location) <= 200
+        else None
+    )
+
+
+def read_labels(reading: Reading) -> dict[str, Any]:
+    """The preset's `pods`, from network.env.labels.deployment."""
+    node = reading.network.get("env", "labels", "deployment")
+    if not isinstance(node.data, dict):
+        if node.data:
+            node.note("changed", "is not a mapping of labels, and is not imported")
+        node.whole()
+        return {}
+    labels = {str(key): node.text(key) for key in node.data}
+    return {"labels": labels} if labels else {}
 
 
 def registry_host(url: str) -> str | None:

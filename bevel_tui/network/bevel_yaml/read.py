@@ -20,6 +20,7 @@ from bevel_tui.network.validation_messages import describe_rejection
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Node, Options, Part, Reading, Source, default_subject
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import HEADINGS, Note, NoteKind, merge_notes
+from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.platforms.registry import PLATFORMS
@@ -67,10 +68,14 @@ def read_comment(line: str) -> str | None:
 
 @dataclass(frozen=True, slots=True)
 class Imported:
-    """The Network from a network.yaml, and the notes for the user, sorted and merged."""
+    """The Network from a network.yaml, and the notes for the user, sorted and merged.
+
+    `mirror` is the private registry from which the playbooks would pull Bevel's images.
+    """
 
     network: Network
     notes: tuple[Note, ...]
+    mirror: str | None = None
 
 
 def read_network_yaml(text: str, *, source: str = "network.yaml", options: Options | None = None) -> Imported:
@@ -95,7 +100,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
         raise BevelError(
             Code.NETWORK_YAML, f"{source_name} cannot be imported: {count}", details=tuple(map(str, refused))
         )
-    return Imported(network, notes)
+    return Imported(network, notes, shared.find_mirror(reading))
 
 
 def format_header(notes: tuple[Note, ...], source: str) -> str:
@@ -189,6 +194,7 @@ def _build_document(reading: Reading, part: Part) -> tuple[dict[str, Any], dict[
     origins["gateway", "p2p_ports"] = reading.network.get("env").get("ambassadorPorts")
     origins["organizations",] = reading.network.get("organizations")
     origins["registry",] = reading.network.get("docker").get("url")
+    origins["pods",] = reading.network.get("env").get("labels")
     origins["vault",] = reading.organizations[0].get("vault")
     organization_nodes = reading.organizations
     first = next((node for node in organization_nodes if part.founds(node)), organization_nodes[0])
@@ -226,6 +232,7 @@ def _build_document(reading: Reading, part: Part) -> tuple[dict[str, Any], dict[
         "dns": shared.read_dns(reading),
         "registry": shared.read_registry(reading, PLATFORMS[kind].bevel_yaml().own_images),
         "vault": shared.read_vault(reading),
+        "pods": shared.read_labels(reading),
     }
     return {**built, **{key: value for key, value in more.items() if value}}, origins
 
@@ -332,6 +339,8 @@ def _note_unread_keys(reading: Reading) -> None:
             # one note for each key, even if it occurs several times
             name = str(path[-1]) if not isinstance(path[-1], int) else format_path(path)
             kind: NoteKind = "changed" if ignored_keys.is_missed(name, _find_value(reading, path)) else "left-out"
+            if kind == "changed" and reason == CHART:
+                reason = "Bevel's playbooks read this key, but a preset has no such setting"
             reading.source.notes.append(Note(kind, name, reason, (line,)))
         else:
             reading.source.notes.append(

@@ -173,4 +173,20 @@ def check_urls(network: Network) -> Iterator[Problem]:
             )
 
 
-RULES = (check_rfc2136, external_dns, check_external_dns_flags, check_resolvers, check_vault, check_urls)
+def check_empty_monitoring(network: Network) -> Iterator[Problem]:
+    """YAML reads a key with nothing below it as null. That leaves monitoring off, as it always has."""
+    if network.monitoring is None and "monitoring" in network.model_fields_set:
+        yield warning(
+            "monitoring-empty", ("monitoring",), "is empty, so monitoring is off; to turn it on, write `monitoring: {}`"
+        )
+
+
+RULES = (
+    check_empty_monitoring,
+    check_rfc2136,
+    external_dns,
+    check_external_dns_flags,
+    check_resolvers,
+    check_vault,
+    check_urls,
+)

@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     Part,
     Reading,
     Writing,
+    default_subject,
     format_lookup,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
@@ -77,6 +78,7 @@ def _read_organization(reading: Reading, part: Part, organization: Node, validat
     subject = _legal_name(reading, name, organization, notaries, nodes)
     if subject:
         part.subjects[name] = subject
+    _note_notary_names(subject or default_subject(name), notaries)
     for holder in (organization, *notaries, *nodes):
         for key in ("keystore", "truststore"):
             password_node = holder.get("credentials").get(key)
@@ -92,20 +94,29 @@ def _legal_name(reading: Reading, name: str, organization: Node, notaries: list[
 
     If the organization has only notaries, it is the notary's name without the unit, which the plan adds again.
     """
-    for other_nodes in (nodes[1:], notaries[1:] if not nodes else notaries):
-        for node in other_nodes:
-            if node.get("subject"):
-                node.get("subject").note(
-                    "changed", "legal names are derived from the organization's subject and the node's number"
-                )
+    for node in nodes[1:]:
+        if node.get("subject"):
+            node.get("subject").note(
+                "changed", "legal names are derived from the organization's subject and the node's number"
+            )
     if nodes:
         return reading.subject(nodes[0].get("subject"), name)
     if notaries:
         subject = reading.subject(notaries[0].get("subject"), name)
         units = [part for part in (subject or "").split(",") if part and not part.upper().startswith("OU=")]
-        notaries[0].get("serviceName")
         return reading.subject(Node(notaries[0].source, notaries[0].path, ",".join(units)), name) if units else None
     return reading.subject(organization.get("subject"), name)
+
+
+def _note_notary_names(subject: str, notaries: list[Node]) -> None:
+    """Note the names of notaries that the plan changes, because CorDapps find a notary by its name."""
+    for i, notary in enumerate(notaries):
+        for key, unit in (("subject", "Notary"), ("serviceName", "Notary Service")):
+            planned = names.put_in_unit(subject, unit if i == 0 else f"{unit} {i + 1}")
+            stated = notary.text(key)
+            if stated and {part.strip() for part in stated.split(",")} != set(planned.split(",")):
+                text = f"the notary gets {planned} in place of {stated}; CorDapps that name the notary must use the new name"
+                notary.get(key).note("changed", text)
 
 
 def _read_cordapps(reading: Reading, part: Part, organization: Node) -> dict[str, Any] | None:

@@ -159,16 +159,19 @@ def legal_name(organization: Organization, release: NamedRelease) -> Subject:
     if release.role == "node" and release.index == 0:
         return subject_of(organization)
     unit = "Notary" if release.role == "notary" else "Node"
-    return _in_unit(organization, unit if release.index == 0 else f"{unit} {release.index + 1}")
+    return put_in_unit(subject_of(organization), unit if release.index == 0 else f"{unit} {release.index + 1}")
 
 
 def service_name_of_notary(organization: Organization, release: NamedRelease) -> Subject:
     """The name with which a notary signs. It must differ from the node's own name."""
-    return _in_unit(organization, "Notary Service" if release.index == 0 else f"Notary Service {release.index + 1}")
+    return put_in_unit(
+        subject_of(organization), "Notary Service" if release.index == 0 else f"Notary Service {release.index + 1}"
+    )
 
 
-def _in_unit(organization: Organization, unit: str) -> Subject:
-    parts = [part for part in subject_of(organization).split(",") if not part.upper().startswith("OU=")]
+def put_in_unit(subject: Subject, unit: str) -> Subject:
+    """The name with this organizational unit in place of its own."""
+    parts = [part for part in subject.split(",") if not part.upper().startswith("OU=")]
     position = next((i + 1 for i, part in enumerate(parts) if part.upper().startswith("O=")), 0)
     return ",".join([*parts[:position], f"OU={unit}", *parts[position:]])
 

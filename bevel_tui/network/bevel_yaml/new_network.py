@@ -1,0 +1,58 @@
+"""An imported network does not run yet, so it gets what every new network gets: current versions and hardened pods.
+
+This is a step of its own, because `read_network_yaml` gives the network that Bevel's playbooks would deploy.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.network import rules
+from bevel_tui.network.bevel_yaml.read import Imported
+from bevel_tui.network.defaults import assume_running, resolve_defaults
+from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note, merge_notes
+from bevel_tui.platforms.common.supported_node_versions import parse_version
+from bevel_tui.records.network import CURRENT_DEFAULTS
+
+#: places of the notes about the version that the preset has in place of the file's
+_VERSION_PLACES = ("network.version", "network")
+
+
+def use_current_defaults(imported: Imported) -> Imported:
+    """Return the import with the defaults and the version of a new network, its mirror, and a note for each."""
+    stated, notes = imported.network, list(imported.notes)
+    network = _choose_version(stated)
+    version, former = (getattr(each.platform, "version", None) for each in (network, stated))
+    if version != former:
+        notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_PLACES}]
+        text = f"the preset uses the maintained version {version}; to deploy {former}, set platform.version and defaults: 2024"
+        notes.append(Note("changed", "network.version", text))
+    if network.defaults == CURRENT_DEFAULTS:
+        text = "a new network gets the cluster's StorageClass and the pods and volumes of today; for those of Bevel's charts, set defaults: 2024"
+        notes.append(Note("changed", f"defaults: {CURRENT_DEFAULTS}", text))
+    if imported.mirror is not None:
+        network = network.model_copy(update={"pods": network.pods.model_copy(update={"mirror": imported.mirror})})
+        notes = [note for note in notes if (note.kind, note.path) != ("changed", "network.docker.url")]
+        text = f"all images are pulled from {imported.mirror} (pods.mirror), at other paths than in the playbooks; `bevel-tui images` lists what to copy"
+        notes.append(Note("fill-in", "network.docker.url", text))
+    return replace(imported, network=network, notes=merge_notes(notes))
+
+
+def _choose_version(stated: Network) -> Network:
+    """Return the resolved network with the current version, unless the file's is newer or its settings need that."""
+    settings = {name: getattr(stated.platform, name) for name in stated.platform.model_fields_set - {"version"}}
+    unversioned = stated.model_copy(update={"platform": type(stated.platform).model_construct(**settings)})
+    current, kept = resolve_defaults(unversioned), resolve_defaults(stated)
+    if "version" in current.platform.model_fields_set and _read_version(current) >= _read_version(kept):
+        candidates = [current, kept]
+    else:
+        candidates = [kept]
+    for candidate in candidates:
+        if all(problem.severity != "error" for problem in rules.problems(candidate)):
+            return candidate
+    return assume_running(stated)
+
+
+def _read_version(network: Network) -> tuple[int, ...]:
+    return parse_version(str(getattr(network.platform, "version", ""))) or ()
