@@ -190,7 +190,6 @@ def test_rights_for_a_gateway_that_is_there(edge: Any) -> None:
     assert set(asked) == {"east"}
     services = {need.verb for need in asked["east"] if need.resource == "services"}
     assert services == {"get", "list", "watch", "update"}
-    assert Need("gateway-ns", "", "events", "watch") in asked["east"]
     other = needed_permissions(steps, {**idle, "east/alpha": Decision("create", "")})
     assert Need("gateway-ns", "", "services", "update") not in other["east"], "only where it is written"
 

@@ -13,7 +13,7 @@ from bevel_tui.network.bevel_yaml.read import Imported
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import refuse_new_network
-from bevel_tui.platforms.fabric.images import CURRENT_VERSION
+from bevel_tui.platforms.common.version_facts import read_current
 from bevel_tui.records.errors import BevelError
 from tests.platforms.networks import CLUSTERS, document
 
@@ -33,7 +33,7 @@ def list_paths(imported: Imported, kind: str) -> list[str]:
     return [note.path for note in imported.notes if note.kind == kind]
 
 
-@pytest.mark.parametrize(("stated", "version"), [("2.2.2", CURRENT_VERSION), ("3.1.5", "3.1.5")])
+@pytest.mark.parametrize(("stated", "version"), [("2.2.2", read_current("fabric")), ("3.1.5", "3.1.5")])
 def test_an_old_version_becomes_the_current_one(tmp_path: Path, stated: str, version: str) -> None:
     imported = import_fabric(tmp_path, version=stated)
     (tmp_path / "preset.yaml").write_text(dump(imported.network))
