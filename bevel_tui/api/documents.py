@@ -55,13 +55,14 @@ def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
 def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imported:
     """Read Bevel's network.yaml. Returns the Network and notes for the user; no file is written.
 
-    Secrets become references. The notes of kind `secret` list the variables to set.
+    The network is a new one, so it gets current versions and defaults. Secrets become references. The notes of kind `secret` list the variables to set.
 
     Raises BevelError: preset-missing, preset-syntax, or network-yaml-refused with the unsupported settings, one per
     line.
     """
     from dataclasses import replace
 
+    from bevel_tui.network.bevel_yaml.new_network import use_current_defaults
     from bevel_tui.network.bevel_yaml.read import read_network_yaml
     from bevel_tui.network.load import read_text
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
@@ -75,7 +76,7 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
             return None
 
     options = replace(options or Options(), exists=lambda name: Path(name).expanduser().exists(), read_file=read_file)
-    return read_network_yaml(read_text(path), source=str(path), options=options)
+    return use_current_defaults(read_network_yaml(read_text(path), source=str(path), options=options))
 
 
 def export_network_yaml(network: Network) -> Exported:

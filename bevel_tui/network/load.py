@@ -244,6 +244,8 @@ def _replace_invalid_values(data: dict[str, Any], refused: list[Problem]) -> dic
             parent[name] = filler if filler is not None else "-".join(map(str, path))
         elif problem.code == "missing":
             return None
+        elif name == "name":  # required in the entries of lists, and valid in each of them
+            parent[name] = "x" + "".join(str(part) for part in path if isinstance(part, int))
         else:
             parent.pop(name, None)
     return _freeze_value(patched)  # type: ignore[no-any-return]

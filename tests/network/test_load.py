@@ -123,7 +123,7 @@ def test_documents_that_are_no_mapping(text: str) -> None:
         ("platfrom", 1, ": unknown key `platfrom`; did you mean `platform`?"),
         ("clusters.0.colour", 1, "unknown key `colour`; known here: context, dns, domain"),
         ("organizations.0.validators", 4, "unknown key `validators` here; it belongs under `besu:`"),
-        ("platform.channels", [], "unknown key `channels`; known here: account_password"),
+        ("platform.channels", [], "`channels` is a setting of fabric, not of besu"),
         ("clusters.0.existingGateway", {}, "did you mean `existing_gateway`?"),
         ("name", 5, 'name (line 3): must be a string, not the number 5; put it in quotes: "5"'),
         (

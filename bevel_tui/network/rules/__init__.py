@@ -52,7 +52,7 @@ def all_rules() -> tuple[Rule, ...]:
 #: codes of rules about names and counts that cannot change in a running organization
 _RUNNING = frozenset(
     {"host-too-long", "members-many", "name-too-long", "storage-class-collision", "storage-word", "substring-trap"}
-    | {"stewards-few", "validators-many"}
+    | {"organization-msp", "stewards-few", "validators-many"}
 )
 
 

@@ -93,9 +93,15 @@ def check_platform(network: Network) -> Iterator[Problem]:
         for field in ("network_policy", "disruption_budget"):
             if record.pod_defaults is None and getattr(pods, field):
                 yield error("pod-policy-platform", (*path, field), f"is not available for {record.title}")
-        if adopted and pods != Pods():
-            message = f"`pods` does not change the releases of adopted organizations ({', '.join(adopted)})"
+        if adopted and _has_more_than_volumes(pods):
+            message = f"`pods` changes only the volumes of adopted organizations ({', '.join(adopted)})"
             yield warning("pods-adopted", path, message)
+
+
+def _has_more_than_volumes(pods: Pods) -> bool:
+    tree = pods.model_dump(exclude_defaults=True)
+    places = (tree, *tree.get("roles", {}).values())
+    return any(place.keys() - {"roles", "volume", "database_volume"} for place in places)
 
 
 def check_mirror(network: Network) -> Iterator[Problem]:
