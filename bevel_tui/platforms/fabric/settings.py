@@ -208,6 +208,12 @@ class Chaincode(Model):
         """The folder of the file that describes the chaincode. None if it comes from a record or a program."""
         return self._origin.folder
 
+    def with_source_version(self, version: str) -> Chaincode:
+        """A copy with the version that its folder has now. It has a `preset_folder`, so that nobody takes it for a record."""
+        chaincode = self.model_copy(update={"version": version})
+        chaincode._origin = _Origin(self.preset_folder or pathlib.Path())
+        return chaincode
+
     @property
     def has_source_version(self) -> bool:
         """Whether `version` has the form that a deployment computes from `source`."""

@@ -36,7 +36,7 @@ def read_versions(network: Network) -> Network:
     if not isinstance(network.platform, Fabric) or not any(map(_has_folder, network.platform.chaincodes)):
         return network
     versioned = tuple(
-        chaincode.model_copy(update={"version": _compute_version(chaincode, read_source(chaincode))})
+        chaincode.with_source_version(_compute_version(chaincode, read_source(chaincode)))
         if _has_folder(chaincode)
         else chaincode
         for chaincode in network.platform.chaincodes

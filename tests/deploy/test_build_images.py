@@ -1,0 +1,193 @@
+"""From a source folder to a pushed image, with builders that are scripts: what they get, and what their failures cause."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.deploy import build_images
+from bevel_tui.network import load
+from bevel_tui.network.save import dump
+from bevel_tui.platforms.fabric.definitions import sources
+from bevel_tui.records.contracts import ContractSource
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.image_build import ImageBuild
+
+PRESET = """
+apiVersion: bevel-tui/v1
+kind: Network
+name: shop
+platform:
+  type: fabric
+  chaincodes: [{name: assets, source: code, registry: registry.example.test/team}]
+gateway: {type: none}
+clusters: [{name: east, context: east}]
+organizations: [{name: one, cluster: east, fabric: {orderers: 1}}]
+"""
+GO = {"go.mod": "module assets\n", "main.go": "package main\n"}
+#: keeps its calls and the context of a build, and fails at the verb in $FAILS
+BUILDER = """#!/bin/sh
+echo "${0##*/} $*" >> "$FOLDER/calls"
+for last; do :; done
+[ "$1" != build ] || /bin/cp -R "$last" "$FOLDER/context"
+case "${0##*/} $1" in $FAILS) echo "the cause" >&2; exit 1 ;; esac
+"""
+
+
+def write_preset(folder: Path, files: dict[str, str], preset: str = PRESET) -> str:
+    for name, text in files.items():
+        (folder / "code" / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / "code" / name).write_text(text)
+    (folder / "net.yaml").write_text(preset)
+    return str(folder / "net.yaml")
+
+
+def find_build(preset: str) -> ImageBuild:
+    (build,) = sources.list_builds(build_images.read_versions(load.load(preset)))
+    return build
+
+
+@pytest.fixture
+def environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
+    (tmp_path / "bin").mkdir()
+    for name in ("docker", "podman"):
+        (tmp_path / "bin" / name).write_text(BUILDER)
+        (tmp_path / "bin" / name).chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"))
+    monkeypatch.delenv(build_images.BUILDER_VARIABLE, raising=False)
+    return {"PATH": os.environ["PATH"], "FOLDER": str(tmp_path), "FAILS": "nothing"}
+
+
+def test_only_code_and_definition_change_the_version(tmp_path: Path) -> None:
+    image = find_build(write_preset(tmp_path, GO)).image
+    assert (
+        find_build(
+            write_preset(tmp_path / "elsewhere", {**GO, ".git/HEAD": "a", ".env": "b", "node_modules/c": "d"})
+        ).image
+        == image
+    )
+    assert find_build(write_preset(tmp_path / "code-changed", {**GO, "more.go": "package main\n"})).image != image
+    with_policy = PRESET.replace("source:", "endorsement: \"OR('oneMSP.peer')\", source:")
+    assert find_build(write_preset(tmp_path / "policy", GO, with_policy)).image != image
+
+
+def test_a_network_from_a_program_is_also_built(tmp_path: Path) -> None:
+    image = find_build(write_preset(tmp_path, GO)).image
+    network: Any = api.add_contract(load.parse(PRESET), ContractSource(path=tmp_path / "code", name="assets"))
+    assert [build.image for build in sources.list_builds(build_images.read_versions(network))] == [image]
+
+
+def test_a_recorded_network_needs_no_folder(tmp_path: Path) -> None:
+    recorded = load.parse_stored(
+        dump(build_images.read_versions(load.load(write_preset(tmp_path, GO)))), source="record"
+    )
+    assert build_images.read_versions(recorded) == recorded
+    assert sources.list_builds(recorded) == []
+
+
+@pytest.mark.parametrize(
+    ("files", "words"),
+    [
+        ({}, "no such folder"),
+        ({"README.md": ""}, "go.mod"),
+        ({**GO, "main.go": "package main\nfunc main() { shim.Start(x) }"}, "ChaincodeServer"),
+        ({**GO, "main.go": "package assets\n"}, "main_directory"),
+        ({"package.json": "{}"}, "fabric-shim"),
+    ],
+)
+def test_a_folder_without_a_server_is_refused(tmp_path: Path, files: dict[str, str], words: str) -> None:
+    with pytest.raises(BevelError, match=words) as refusal:
+        find_build(write_preset(tmp_path, files))
+    assert refusal.value.code == Code.USAGE
+
+
+def test_a_link_out_of_the_folder_is_refused(tmp_path: Path) -> None:
+    preset = write_preset(tmp_path, GO)
+    (tmp_path / "code" / "link").symlink_to(preset)
+    with pytest.raises(BevelError, match="link"):
+        find_build(preset)
+
+
+@pytest.mark.parametrize(
+    ("files", "command"),
+    [
+        (
+            {"go.mod": "", "cmd/main.go": "package main\n"},
+            "GOARCH=arm64 GOTOOLCHAIN=auto go build -trimpath -o /chaincode ./cmd",
+        ),
+        ({"package.json": '{"dependencies": {"fabric-shim": "2"}}', "package-lock.json": ""}, "npm ci"),
+        ({"pom.xml": ""}, "mvn "),
+        ({"build.gradle.kts": ""}, "shadowJar"),
+    ],
+)
+async def test_the_builder_gets_the_files_and_no_root(
+    tmp_path: Path, environment: dict[str, str], files: dict[str, str], command: str
+) -> None:
+    build = find_build(write_preset(tmp_path, {**files, ".env": "PASSWORD=1"}))
+    await build_images.build_and_push(build, "podman", "arm64", environment)
+    context = tmp_path / "context"
+    assert {path.relative_to(context).as_posix() for path in context.rglob("*") if path.is_file()} == {
+        *files,
+        "Dockerfile",
+    }
+    dockerfile = (context / "Dockerfile").read_text()
+    assert command in dockerfile
+    assert dockerfile.splitlines()[-2] == "USER 65532:65532"
+    built, pushed = (tmp_path / "calls").read_text().splitlines()
+    assert built.startswith("podman build --platform linux/arm64 ")
+    assert not Path(built.split()[-1]).exists()
+    assert pushed == f"podman push {build.image}"
+
+
+async def test_a_docker_without_daemon_is_passed_over(tmp_path: Path, environment: dict[str, str]) -> None:
+    build = find_build(write_preset(tmp_path, GO))
+    assert await build_images.choose_builder(build, environment) == "docker"
+    assert await build_images.choose_builder(build, {**environment, "FAILS": "docker info"}) == "podman"
+    with pytest.raises(BevelError) as refusal:
+        await build_images.choose_builder(build, {**environment, "FAILS": "* info"})
+    assert refusal.value.details == ("docker: the cause", "podman: the cause", "buildah: not found on the PATH")
+
+
+@pytest.mark.parametrize(("verb", "call_count"), [("build", 1), ("push", 2)])
+async def test_a_failure_shows_the_output_of_the_builder(
+    tmp_path: Path, environment: dict[str, str], verb: str, call_count: int
+) -> None:
+    build = find_build(write_preset(tmp_path, GO))
+    with pytest.raises(BevelError) as failure:
+        await build_images.build_and_push(build, "docker", "amd64", {**environment, "FAILS": f"docker {verb}"})
+    assert (failure.value.code, failure.value.details) == (Code.BUILD_FAILED, ("the cause",))
+    assert len((tmp_path / "calls").read_text().splitlines()) == call_count
+
+
+async def test_code_that_changes_during_a_run_is_not_pushed(tmp_path: Path, environment: dict[str, str]) -> None:
+    build = find_build(write_preset(tmp_path, GO))
+    (tmp_path / "code" / "main.go").write_text("package main\n// later\n")
+    with pytest.raises(BevelError):
+        await build_images.build_and_push(build, "docker", "amd64", environment)
+    assert not (tmp_path / "calls").exists()
+
+
+def test_contract_deploy_keeps_the_entry_of_a_folder(tmp_path: Path) -> None:
+    write_preset(tmp_path, GO)
+    network = load.parse(PRESET)
+    assert api.add_contract(network, ContractSource(path=tmp_path / "code"), tmp_path) == network
+    added: Any = api.add_contract(
+        network, ContractSource(path=tmp_path / "code", name="bonds", registry="r.test/"), tmp_path / "conf"
+    )
+    assert [(one.name, one.source, one.registry) for one in added.platform.chaincodes][1:] == [
+        ("bonds", "../code", "r.test")
+    ]
+
+
+@pytest.mark.parametrize(
+    "fields", [{"name": "bonds"}, {"name": "No Name"}, {"policy": "all"}, {"collections": Path("missing.json")}]
+)
+def test_contract_deploy_refuses_wrong_options(tmp_path: Path, fields: dict[str, Any]) -> None:
+    network = load.load(write_preset(tmp_path, GO))
+    with pytest.raises(BevelError) as refusal:
+        api.add_contract(network, ContractSource(path=tmp_path / "code", **fields))
+    assert refusal.value.code == Code.USAGE
