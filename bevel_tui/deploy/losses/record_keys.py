@@ -81,6 +81,8 @@ async def _mark_data(run: Run, organization: Organization) -> None:
         prefix = f"Secret/{get_name(secret)}/"
         marks.append((secret, {entry: digest for entry, digest in fingerprint.items() if entry.startswith(prefix)}))
     for obj, keys in marks:
+        if organization.state != "new" and not fingerprints.read_mark(obj)[0]:
+            continue  # another program created it
         if keys and fingerprints.read_mark(obj) != (run.network.name, keys):
             annotations = {fingerprints.ANNOTATION: fingerprints.format_mark(run.network.name, keys)}
             await client.patch(ref_of(obj), {"metadata": {"annotations": annotations}})
