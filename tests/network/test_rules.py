@@ -209,6 +209,10 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (FABRIC, [("defaults", 2024), ("organizations.1.name", "storageco")], {(E, "storage-word", "organizations[1].name")}),
     (BESU, [("organizations.1.name", "coldstorage")], set()),
     (BESU, [("monitoring", None)], {(W, "monitoring-empty", "monitoring")}),
+    (BESU, [("pods", {"roles": {"peer": {"volume": "1Gi"}}})], {(W, "role-unused", "pods.roles.peer")}),
+    (BESU, [("pods", {"roles": {"job": {"values": {"a": 1}}}})], {(E, "values-refused", "pods.roles.job.values")}),
+    (BESU, [("pods", {"labels": {"job-name": "a"}})], {(E, "label-reserved", "pods.labels.job-name")}),
+    (INDY, [("pods", {"network_policy": True})], {(E, "pod-policy-platform", "pods.network_policy")}),
     # names that others gave
     (BESU, [("organizations.1.name", "coldstorage"), ("organizations.1.state", "existing")], {
         (W, "storage-word", "organizations[1].name")
@@ -687,6 +691,8 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(change(BESU, ("gateway.type", "none"))))
     judged.append(network(change(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
     judged.append(network(HOST_TWICE))
+    stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "members": ["nobody"]}]}
+    judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
     silent = [
         f"{rule.__module__}.{rule.__qualname__}" for rule in all_rules() if not any(list(rule(n)) for n in judged)
     ]
