@@ -32,6 +32,7 @@ from tests.network.documents import (
 from tests.network.strategies import networks
 
 SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:7052"}, "version": "1"}
+MIRROR = ("pods", {"mirror": "registry.example.test"})
 ONE_BESU: Json = change(BESU, ("gateway.type", "none"), ("clusters.1", ...), ("organizations.1", ...))
 
 
@@ -592,7 +593,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     # corda
     (CORDA, [("organizations.0.corda.notaries", 0)], {(E, "notary-missing", "organizations[0].corda.notaries")}),
     (CORDA, [("organizations.0.corda.notaries", 0), ("organizations.1.corda.notaries", 1)], set()),
-    (ENTERPRISE, [("organizations.1.corda.notaries", 1)], {
+    (ENTERPRISE, [("organizations.1.corda.notaries", 1), MIRROR], {
         (E, "notaries-elsewhere", "organizations[1].corda.notaries")
     }),
     (CORDA, [("organizations.1.corda.nodes", 0)], {(E, "organization-empty", "organizations[1].corda.nodes")}),
@@ -622,7 +623,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (CORDA, [("gateway.p2p_ports", "15010-15010"), ("organizations.0.corda.nodes", 1)], {
         (E, "p2p-too-few", "gateway.p2p_ports")
     }),
-    (ENTERPRISE, [("organizations.1.fabric", {})], {(E, "role-platform", "organizations[1].fabric")}),
+    (ENTERPRISE, [("organizations.1.fabric", {}), MIRROR], {(E, "role-platform", "organizations[1].fabric")}),
 ]  # fmt: skip
 
 
@@ -691,7 +692,7 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(change(BESU, ("gateway.type", "none"))))
     judged.append(network(change(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
     judged.append(network(HOST_TWICE))
-    stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "members": ["nobody"]}]}
+    stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "organizations": ["nobody"]}]}
     judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
     silent = [
         f"{rule.__module__}.{rule.__qualname__}" for rule in all_rules() if not any(list(rule(n)) for n in judged)

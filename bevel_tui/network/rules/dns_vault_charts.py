@@ -177,7 +177,9 @@ def check_empty_monitoring(network: Network) -> Iterator[Problem]:
     """YAML reads a key with nothing below it as null. That leaves monitoring off, as it always has."""
     if network.monitoring is None and "monitoring" in network.model_fields_set:
         yield warning(
-            "monitoring-empty", ("monitoring",), "is empty, so monitoring is off; to turn it on, write `monitoring: {}`"
+            "monitoring-empty",
+            ("monitoring",),
+            "the section is empty, so monitoring is off; to turn it on, write `monitoring: {}`",
         )
 
 
