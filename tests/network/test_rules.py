@@ -692,6 +692,7 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(change(BESU, ("gateway.type", "none"))))
     judged.append(network(change(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
     judged.append(network(HOST_TWICE))
+    judged.append(network(ENTERPRISE))
     stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "organizations": ["nobody"]}]}
     judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
     silent = [
