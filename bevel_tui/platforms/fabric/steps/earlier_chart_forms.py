@@ -7,6 +7,7 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
+from bevel_tui.platforms.common.container_changes import CONTAINER_CHANGES, NO_DOWNLOADS
 from bevel_tui.platforms.fabric.patch_names import (
     CLI_STOP,
     DIRECT_BLOCKS,
@@ -21,6 +22,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     OWN_PROGRAMS,
     PEER_WAIT,
     PROXY_NAME,
+    SOURCE_PACKAGE,
     STOP_SIGNAL,
     UTF8_SUBJECT,
 )
@@ -58,9 +60,23 @@ def earlier_forms(
     chart: str, chart_values: Mapping[str, Any], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
     """The forms of a release that earlier versions installed, the newest first."""
+    if CONTAINER_CHANGES in chart_patches:
+        return _list_forms_with_bevels_images(chart, chart_values, chart_patches)
     required_patches = tuple(patch for patch in chart_patches if patch not in _OPTIONAL_PATCHES)
     forms = _list_older_forms(chart, chart_values, required_patches)
     return forms if required_patches == chart_patches else (EarlierForm(chart_values, required_patches), *forms)
+
+
+def _list_forms_with_bevels_images(
+    chart: str, chart_values: Mapping[str, Any], chart_patches: tuple[str, ...]
+) -> tuple[EarlierForm, ...]:
+    """The forms before `adapt_containers`, so that a finished Job is not repeated. A node has none, because it is upgraded."""
+    if chart in ("fabric-orderernode", "fabric-peernode"):
+        return ()
+    shared_values = {key: value for key, value in chart_values["global"].items() if key != "containerChanges"}
+    values = {**chart_values, "global": shared_values}
+    patches = tuple(patch for patch in chart_patches if patch not in (CONTAINER_CHANGES, NO_DOWNLOADS, SOURCE_PACKAGE))
+    return (EarlierForm(values, patches), *earlier_forms(chart, values, patches))
 
 
 def _list_older_forms(
