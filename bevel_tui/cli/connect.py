@@ -88,8 +88,8 @@ def connect(
     for reason in missing:
         click.echo(f"left out: {reason}", err=True)
     click.echo(f"{', '.join(names)} in {output}")
-    if run_client := find_client_command(network):
-        click.echo(f"Run the client: cd {quoted(output)} && {run_client}")
+    if has_contracts(network) and not (offline or missing):
+        click.echo(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
     return int(ExitCode.OK)
 
 
@@ -129,6 +129,6 @@ async def write_files(
         try:
             files |= await read_client_files(network, None, kubeconfig=kubeconfig)
         except BevelError as error:  # the addresses are useful without access to a cluster
-            missing.append(f"the list of contracts: {error.message}")
+            missing.append(f"files of the client program: {error.message}")
     folder.write_export(output, files, {}, force=force)
     return tuple(sorted(files)), tuple(missing)

@@ -92,7 +92,8 @@ class TransactionPanel(Lines):
             canvas = Canvas(self.room)
             command = run_panels.command(canvas, self.command)
             lines = self._list_outcome(canvas, heights)
-            lines += command if len(command) <= 2 else [canvas.fit((f"  {self.command}", "cyan"))]
+            fits = len(command) <= 2 and all(sum(len(text) for text, _ in line) <= canvas.width for line in command)
+            lines += command if fits else [canvas.fit((f"  {self.command}", "cyan"))]
             self.styles.height = len(lines) + 2
             self.show(lines)
 
