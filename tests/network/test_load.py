@@ -310,14 +310,15 @@ def test_a_network_yaml_of_bevel_is_no_preset(tmp_path: Path) -> None:
 
 
 def test_a_running_network_keeps_a_version_that_no_new_network_gets() -> None:
-    preset = yaml.safe_dump(change(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique")))
+    late_clique = change(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique"))
+    preset = yaml.safe_dump(late_clique)
     document = parse_document(preset)
     assert any("Use a version from 23.10.0 to 26.2.0" in warning for warning in document.warnings)
     assert build(document.network).steps
     with pytest.raises(BevelError) as refusal:
         refuse_new_network(document.network)
     assert refusal.value.code == Code.PRESET_INVALID and "platform.version" in refusal.value.details[0]
-    assert len(details(change(BESU, ("platform.version", "25.8.0"), ("organizations.1.cluster", "nowhere")))) > 1
+    assert len(details(change(late_clique, ("organizations.1.cluster", "nowhere")))) > 1
 
 
 def test_domains_of_the_command_line_count_before_the_rules() -> None:

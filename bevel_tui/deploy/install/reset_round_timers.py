@@ -38,7 +38,9 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     returned = [node for node in validators if node.managed and not ctx.decisions[node.id].records]
     if not returned or returned[0].organization != step.organization:
         return None
-    if not 0 < len(validators) - len(returned) < timers.quorum or await _wait_for_block(ctx, returned, timers.pause):
+    if not 0 < len(validators) - len(returned) < timers.needed_validators or await _wait_for_block(
+        ctx, returned, timers.pause
+    ):
         return None
     if foreign_names := [node.release for node in validators if not node.managed]:
         text = f"The ledger makes no blocks. If that lasts, ask all operators to restart their validators together: {', '.join(foreign_names)}."

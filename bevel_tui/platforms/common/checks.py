@@ -28,7 +28,7 @@ class RoundTimers:
     """Facts for `reset_round_timers`: the validators that blocks need, the longest seconds between two blocks of a working
     ledger, and the release that begins when all validators have the ledger."""
 
-    quorum: int
+    needed_validators: int
     pause: float
     release: str
 
