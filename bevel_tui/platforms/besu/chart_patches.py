@@ -119,7 +119,8 @@ def publish_unready_addresses(tree: Tree) -> Tree:
 
 def add_peer_filter(tree: Tree) -> Tree:
     """Put the allowlist in front of the p2p port. [besu-node/templates/node-statefulset.yaml, besu-config-configmap.yaml]"""
-    tree = replace_in(tree, _CONFIG, r"^( +)p2p-port=.*\n", rf"\g<0>\1{allowlist.LOOPBACK_ONLY}\n", what="p2p-port")
+    lines = "".join(rf"\1{line}\n" for line in allowlist.LOOPBACK_ONLY)
+    tree = replace_in(tree, _CONFIG, r"^( +)p2p-port=.*\n", lines, what="p2p-port")
     container = json.dumps(allowlist.build_filter("SCRIPT")).replace(
         '"SCRIPT"', '{{ .Files.Get "files/peer_filter.js" | toJson }}'
     )

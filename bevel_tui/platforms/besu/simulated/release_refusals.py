@@ -1,4 +1,4 @@
-"""What a release of Besu refuses when it starts: removed options and features, and data in another format.
+"""What a release of Besu refuses when it starts: removed options and features, a port in use, and data in another format.
 
 The versions are not taken from `versions.toml`, so that the sandbox finds a mistake there.
 [besu: BesuCommand.java, RpcApis.java and RocksDBKeyValueStorageFactory.java of each release]
@@ -44,6 +44,9 @@ def find_refusal(context: PodContext) -> str | None:
             return f"Invalid value for option '--{option}': invalid entries found [{', '.join(removed_apis)}]"
     if version >= _NO_CLIQUE and "clique" in json.loads(context.text("/etc/genesis/genesis.json")).get("config", {}):
         return "Clique Block Production (mining) is no longer supported."
+    variables = [variable for container in context.pod["spec"]["containers"] for variable in container.get("env") or ()]
+    if {"name": "PORT", "value": str(options.get("p2p-port"))} in variables:
+        return f"Port(s) '[{options['p2p-port']}]' already in use. Check for other processes using the port(s)."
     return _open_database(context, version, options)
 
 
