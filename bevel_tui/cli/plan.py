@@ -161,9 +161,10 @@ def _print_plan(network: Network, output: str) -> None:
 
     deployment_plan = api.plan(network)
     render_plan = {"text": render.text, "json": render.to_json, "mermaid": render.mermaid}[output]
-    sys.stdout.write(render_plan(deployment_plan))
+    text = render_plan(deployment_plan)
     if output == "text":
         from bevel_tui.views.requirements import list_requirements
 
         requirements = "\n".join(f"  {line}" for line in list_requirements(api.footprint(deployment_plan)))
-        sys.stdout.write(f"\nCluster requirements\n{requirements}\n")
+        text += f"\nCluster requirements\n{requirements}\n"
+    sys.stdout.write(text)
