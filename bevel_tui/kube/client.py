@@ -70,6 +70,9 @@ class KubeClient(Transport):
             except ApiError as error:
                 await client.close()
                 raise client.unusable(error) from None
+            except BaseException:  # also a cancellation: the caller never gets the client to close it
+                await client.close()
+                raise
         return client
 
     def unusable(self, error: ApiError) -> BevelError:

@@ -54,7 +54,7 @@ def handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
 
 def leaked(kubeconfig: str, folder: Path) -> list[str]:
     """Secrets of the clusters of which a private value stands in a file of the folder."""
-    texts = "\n".join(path.read_text() for path in folder.iterdir())
+    texts = "\n".join(path.read_text() for path in folder.rglob("*") if path.is_file())
     return [name for name, value in asyncio.run(_private(kubeconfig)) if value in texts]
 
 
