@@ -58,7 +58,7 @@ class Audit:
     def __init__(self, servers: dict[str, Any]) -> None:
         self.consent: Consent | None = None
         self.losses: list[str] = []
-        self._creators: dict[str, str] = {}
+        self._creators: dict[str, Consent] = {}
         for context, server in servers.items():
             server.store.listeners.append(lambda resource, event, context=context: self._note(context, resource, event))
 
@@ -67,10 +67,13 @@ class Audit:
         if consent is None:
             return
         if event.old is None:
-            self._creators[meta["uid"]] = consent.network
+            self._creators[meta["uid"]] = consent
             return
         if "deletionTimestamp" in event.old["metadata"]:  # judged when its deletion began
             return
+        creator = self._creators.get(meta["uid"], Consent())
+        if creator is consent and event.change == "MODIFIED" and "deletionTimestamp" not in meta:
+            return  # the command is still filling in what it has created
         before, after = _read_protected(resource, event.old), _read_protected(resource, event.obj)
         is_gone = event.change == "DELETED" or "deletionTimestamp" in meta
         if not before or (not is_gone and all(after.get(key) == value for key, value in before.items())):
@@ -78,7 +81,7 @@ class Audit:
         if consent.renews and resource == "secrets":
             return
         namespace, name = meta.get("namespace", ""), meta["name"]
-        if not consent.covers(namespace, name, self._creators.get(meta["uid"], "")):
+        if not consent.covers(namespace, name, creator.network):
             verb = "deleted" if is_gone else "changed"
             self.losses.append(f"{resource} {context}/{namespace}/{name} was {verb} by: {consent.command}")
 

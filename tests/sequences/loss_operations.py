@@ -37,6 +37,8 @@ def _leave_out(document: dict[str, Any], names: set[str]) -> dict[str, Any]:
 @operation(4)
 async def destroy_one(operator: Operator, chance: Random) -> bool:
     """Remove the last organization as its own operator would, sometimes with its data."""
+    if len(operator.preset["organizations"]) < 2:
+        return False
     name = operator.preset["organizations"][-1]["name"]
     await operator.run(
         f"bevel-tui destroy --preset {PRESET} --as {name} --yes{chance.choice(['', '', ' --purge-data'])}"

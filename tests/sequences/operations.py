@@ -136,7 +136,7 @@ def _organizations(operator: Operator, chance: Random) -> tuple[dict[str, Any], 
     """A copy of the preset, one organization in it, and the numbers of its nodes."""
     document = copy.deepcopy(operator.preset)
     organization = chance.choice(document["organizations"])
-    return document, organization, organization[networks.PLATFORMS[operator.platform].nodes]
+    return document, organization, organization.setdefault(networks.PLATFORMS[operator.platform].nodes, {})
 
 
 @operation(2)

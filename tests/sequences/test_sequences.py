@@ -20,6 +20,8 @@ SEQUENCES = [
     ("besu", 1, "uninstall-release/1"),
     ("besu", 1, "add-node/2,backup/1,delete-namespace/3"),
     ("besu", 1, "backup/1,add-node/2,delete-namespace/3"),
+    ("besu", 1, "restore-staging/46,delete-records/83,share-with-team/5"),
+    ("besu", 1, "run-two-jobs/63,deploy-earlier-preset/1"),
     ("corda", 1, "destroy/1"),
     ("corda", 1, "delete-keys/0"),
     ("corda", 1, "delete-keys/33"),

@@ -336,6 +336,10 @@ async def find_unrecorded(run: Run) -> frozenset[str]:
     marked = frozenset([each.name for each in own if each.name in absent and await _has_marked_claims(run, each)])
     if len(absent) == len(run.network.organizations):  # a new network, unless volumes are left
         return marked
+    first = founder(run.network).name
+    # volumes only get a fingerprint when a genesis exists
+    if first in absent and any(await gather_all(_has_marked_claims(run, each) for each in own)):
+        marked |= {first}
     are_needed = await gather_all(_is_needed(run, name) for name in absent)
     return marked | {name for name, is_needed in zip(absent, are_needed, strict=True) if is_needed}
 
