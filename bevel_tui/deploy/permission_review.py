@@ -31,7 +31,7 @@ from bevel_tui.records.steps import (
 )
 from bevel_tui.survey.permissions import Need, describe_needs, find_missing_rights
 
-_WRITE = ("get", "create", "patch", "delete")
+_WRITE = ("get", "list", "create", "patch", "delete")
 _WATCH = ("get", "list", "watch")
 _WATCHED = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim", "Secret", "ConfigMap")
 CREATE_NAMESPACES = Need(None, "", "namespaces", "create")
