@@ -18,9 +18,9 @@ from pydantic import BaseModel, Field
 from bevel_tui import api
 from bevel_tui.api.evidence import open_reader, read_secret_values
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.object_masking import mask_object
+from bevel_tui.records.masking.object_masking import mask_object
+from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.objects import Object, get_metadata, get_name, get_namespace, get_spec
-from bevel_tui.records.redaction import Redaction
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.assistant_text import bound_lines, describe_findings, mask_lines
 from bevel_tui.views.object_health import health

@@ -22,10 +22,10 @@ from bevel_tui.helm.child_process import die_with_parent, reap
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.image_build import ImageBuild
 from bevel_tui.records.objects import get_labels
 from bevel_tui.records.preset_problem import printable
 

@@ -9,9 +9,9 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_names
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.findings import Facts, Finding, Severity
+from bevel_tui.records.masking.redaction import has_hint_of_secret, mask_text
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object, get_name, get_namespace
-from bevel_tui.records.redaction import has_hint_of_secret, mask_text
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 

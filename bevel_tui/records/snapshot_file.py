@@ -17,7 +17,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from bevel_tui.records import text_files
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.redaction import Redaction
+from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import Snapshot
 
 VERSION = 1

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.object_masking import mask_embedded
-from bevel_tui.records.redaction import Redaction
+from bevel_tui.records.masking.object_masking import mask_embedded
+from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.state_labels import clean
 

@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from bevel_tui.helm.release_records import SECRET_PREFIX, decode
 from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.records.masking.redaction import MASK, SECRET_NAME, mask_text
 from bevel_tui.records.objects import Object, get_metadata
-from bevel_tui.records.redaction import MASK, SECRET_NAME, mask_text
 from bevel_tui.records.snapshot import ChangedObject, ReleaseState
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.watch.release_and_vault_details import release_record

@@ -13,7 +13,7 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.kinds import find_kind
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.object_masking import list_secret_values
+from bevel_tui.records.masking.object_masking import list_secret_values
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef

@@ -23,7 +23,7 @@ import bevel_tui
 from bevel_tui.network.load import parse_stored
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.redaction import Redaction
+from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.snapshot_file import from_tree, to_tree
 from bevel_tui.records.text_files import replace_file

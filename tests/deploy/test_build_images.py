@@ -12,10 +12,10 @@ from bevel_tui import api
 from bevel_tui.deploy import build_images
 from bevel_tui.network import load
 from bevel_tui.network.save import dump
+from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.fabric.definitions import sources
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.image_build import ImageBuild
 
 PRESET = """
 apiVersion: bevel-tui/v1

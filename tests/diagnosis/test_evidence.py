@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone
 from bevel_tui.diagnosis.short_findings import list_new_evidence
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.redaction import MASK, mask_text
+from bevel_tui.records.masking.redaction import MASK, mask_text
 from bevel_tui.records.snapshot import (
     ChangedObject,
     ClusterSnapshot,

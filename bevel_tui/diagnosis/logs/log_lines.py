@@ -10,7 +10,7 @@ from functools import lru_cache
 from itertools import takewhile
 
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST
-from bevel_tui.records.redaction import PRIVATE_KEY
+from bevel_tui.records.masking.redaction import PRIVATE_KEY
 
 #: maximum number of lines that a finding quotes from one log
 QUOTED = 5

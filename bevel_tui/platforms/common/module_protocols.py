@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.adoption_records import Description, Place
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.contract_access import ContractAccess
+    from bevel_tui.platforms.common.image_build import ImageBuild
     from bevel_tui.platforms.common.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.log_pattern import LogPattern
     from bevel_tui.platforms.common.naming import PortMap
@@ -21,7 +22,6 @@ if TYPE_CHECKING:
     from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.destructive_change import Consequence
-    from bevel_tui.records.image_build import ImageBuild
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
     from bevel_tui.records.network import Network, Organization
     from bevel_tui.records.objects import Object

@@ -10,7 +10,7 @@ import json
 import re
 from collections.abc import Sequence
 
-from bevel_tui.records.redaction import Redaction
+from bevel_tui.records.masking.redaction import Redaction
 
 #: maximum length of an error; those of cloud providers can contain a whole response
 _LENGTH = 400

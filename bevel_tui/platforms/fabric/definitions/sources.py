@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
 
+from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.definitions.dockerfiles import make_dockerfile
@@ -20,7 +21,6 @@ from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
 from bevel_tui.records import chart_files
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.image_build import ImageBuild
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef
 

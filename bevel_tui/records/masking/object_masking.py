@@ -14,8 +14,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import MutableObject, Object, get_labels
-from bevel_tui.records.redaction import MASK
 
 _SECRET_NAME = re.compile(
     r"pass(?:word|wd|phrase)|(?:^|[_.-])(?:pass|pwd?)$|secret|token|credential|creds|authorization|seed|mnemonic|suri"

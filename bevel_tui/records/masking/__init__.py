@@ -1,0 +1,1 @@
+"""The one mask for secrets in everything that leaves the program."""
