@@ -12,10 +12,10 @@ import time
 from dataclasses import replace
 
 import pytest
-from eth_account import Account
 
 from bevel_tui import api
 from bevel_tui.cli.connect import write_files
+from bevel_tui.platforms.ethereum.account_libraries import Account
 from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.workloads.service_backends import component_behind

@@ -115,8 +115,9 @@ async def test_a_password_that_would_break_a_script(world: Any, monkeypatch: pyt
 
 def test_the_secret_is_what_the_node_reads() -> None:
     """As quorum-genesis-tool writes it: hexadecimal, no blanks (Q4), keystore and addresses of the same keys."""
-    from eth_keyfile.keyfile import decode_keyfile_json
     from eth_keys.datatypes import PrivateKey
+
+    from bevel_tui.platforms.ethereum.account_libraries import decode_keyfile_json
 
     first, second = make_keys("quorum-node", "pw"), make_keys("quorum-node", None)
     assert list(first) == [
@@ -131,3 +132,11 @@ def test_the_secret_is_what_the_node_reads() -> None:
     assert first["accountPrivateKey"] == f"0x{account.hex()}"
     assert first["accountAddress"] == f"0x{keystore['address']}" == PrivateKey(account).public_key.to_address()
     assert not set(first.values()) & set(second.values())
+
+
+def test_account_libraries_keep_the_recursion_limit() -> None:
+    import subprocess
+    import sys
+
+    code = "import sys, bevel_tui.platforms.ethereum.account_libraries; print(sys.getrecursionlimit())"
+    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "1000\n"

@@ -32,7 +32,7 @@ LOST_REMEDY = (
 
 def sign_new_transaction(chain_id: int) -> str:
     """A signed transaction (EIP-155) from a new account to itself, in the form for `eth_sendRawTransaction`."""
-    from eth_account import Account
+    from bevel_tui.platforms.ethereum.account_libraries import Account
 
     account = Account.create()
     signed = account.sign_transaction(

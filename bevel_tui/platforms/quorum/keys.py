@@ -24,8 +24,9 @@ _SCRYPT_N = 4096
 def make(password: str) -> dict[str, str]:
     """Create the values in the format of quorum-genesis-tool: hexadecimal, with ``0x`` only for the account's values,
     and without blanks."""
-    from eth_keyfile.keyfile import create_keyfile_json
     from eth_keys.datatypes import PrivateKey
+
+    from bevel_tui.platforms.ethereum.account_libraries import create_keyfile_json
 
     node, account = _private_key(), _private_key()
     public = PrivateKey(node).public_key

@@ -27,7 +27,7 @@ FOLDER = Path(allowlist.__file__).parent
 
 @pytest.mark.parametrize(("consensus", "count"), [("qbft", 3), ("ibft2", 1), ("clique", 1)])
 def test_the_genesis_names_the_created_validators(consensus: str, count: int, tmp_path: Path) -> None:
-    from eth_account import Account
+    from bevel_tui.platforms.ethereum.account_libraries import Account
 
     options = f"--consensus {consensus} --validators {count} --members 0 --chainID 7 --accountPassword pw --outputPath {tmp_path}"
     script = (FOLDER / "create_keys.js").read_text()

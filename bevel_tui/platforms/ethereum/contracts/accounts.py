@@ -54,8 +54,9 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
 
 
 def _parse_key(text: str, place: str) -> LocalAccount:
-    from eth_account import Account
     from eth_keys.constants import SECPK1_N
+
+    from bevel_tui.platforms.ethereum.account_libraries import Account
 
     digits = text.strip().removeprefix("0x")
     if not re.fullmatch(r"[0-9a-fA-F]{64}", digits) or not 0 < int(digits, 16) < SECPK1_N:

@@ -96,7 +96,7 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
 
 async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
     """Send a transaction. A receipt has no return value, so the result is that of the same call just before it."""
-    from eth_account import Account
+    from bevel_tui.platforms.ethereum.account_libraries import Account
 
     organization = _choose_organization(network, access, call.organization)
     async with open_session(network, access, organization) as session:
