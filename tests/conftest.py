@@ -31,6 +31,9 @@ os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 #: files that take longest, in seconds of a quiet machine with two cores: begun first, so that no worker is left alone
 #: with one of them in the end
 LONG = {
+    "faults/test_besu_consortium.py": 60,
+    "contracts/test_sandbox.py": 60,
+    "cluster/test_tenant.py": 40,
     "export/test_engines.py": 40,
     "backup/test_fabric_restored.py": 50,
     "deploy/test_gateway_names.py": 60,
