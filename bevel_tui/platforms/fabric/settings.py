@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass, field
 from typing import Annotated, Any, Literal
 
-from pydantic import Field, PrivateAttr, field_validator, model_validator
+from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model_validator
 
 from bevel_tui.platforms.fabric import images
 from bevel_tui.records.fields import Model, Name, SecretRef
@@ -19,7 +19,19 @@ Word = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._~-]+$")]
 Path = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._/-]+$")]
 #: a host, perhaps with a port, and the folders before an image's name
 REGISTRY = r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$"
-SignaturePolicy = Annotated[str, Field(max_length=512, pattern=r"^[A-Za-z]+ *\([A-Za-z0-9.,'() -]+\)$")]
+
+
+def _join_operator(policy: object) -> object:
+    """Remove the blanks in ``AND (``, which Fabric's documentation has."""
+    if not isinstance(policy, str):
+        return policy
+    operator, parenthesis, rest = policy.partition("(")
+    return f"{operator.rstrip(' ')}{parenthesis}{rest}"
+
+
+SignaturePolicy = Annotated[
+    str, Field(max_length=512, pattern=r"^[A-Za-z]+\([A-Za-z0-9.,'() -]+\)$"), BeforeValidator(_join_operator)
+]
 
 
 class Batch(Model):
