@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from tests.cli.connecting import handshakes, leaked, profiles
-from tests.cli.operating import Operator, Run, applied, touched, validators, versions
+from tests.cli.operating import Operator, Run, Versions, applied, touched, validators, versions
 
 pytestmark = pytest.mark.sandbox
 
@@ -25,6 +25,17 @@ ROOT = Path(__file__).parents[2]
 def preset(name: str) -> dict[str, Any]:
     document: dict[str, Any] = yaml.safe_load((ROOT / "presets" / f"{name}.yaml").read_text())
     return document
+
+
+def without_policies(objects: Versions) -> Versions:
+    """The objects except Helm's records of the policies, which follow the other organizations and validators."""
+    return {key: version for key, version in objects.items() if ".ledger-policies." not in key[3]}
+
+
+def without_fingerprints(changed: set[str], namespace: str) -> set[str]:
+    """The changed objects except a namespace and its claims, whose annotations list the keys of a new node."""
+    annotated = (f"Namespace /{namespace}", f"PersistentVolumeClaim {namespace}/")
+    return {name for name in changed if not name.startswith(annotated)}
 
 
 @pytest.fixture(scope="module")
@@ -63,18 +74,19 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert ports["observed"] is None
     before = versions(kubeconfig)
     assert applied(operator.deploy()) == {"emissary-ingress": "upgrade", "member-supplychain-2": "install"}
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
     assert all("member-supplychain-2" in name for name in added), added
     assert not gone
-    assert all(name == "ConfigMap supplychain-bes/besu-peers" for name in changed), changed
+    assert without_fingerprints(changed, "supplychain-bes") <= {"ConfigMap supplychain-bes/besu-peers"}
     assert operator.diff() == {}
 
     # an organization: the founder's nodes are not touched at all
     operator.document["organizations"].append({"name": "broker", "cluster": "west", "besu": {"members": 1}})
     before = versions(kubeconfig)
     events = applied(operator.deploy())
+    del events["ledger-policies"]  # the new organization's, and those that admit it
     assert events == {"genesis": "install", "member-broker-1": "install", "emissary-ingress": "upgrade"}
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
     assert not gone
     assert not changed
     assert all("broker" in name for name in added), added
@@ -91,9 +103,9 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     }
     before = versions(kubeconfig)
     operator.deploy()
-    _, changed, gone = touched(before, versions(kubeconfig))
+    _, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
     assert not gone
-    assert all(name == "ConfigMap supplychain-bes/besu-peers" for name in changed), changed
+    assert without_fingerprints(changed, "supplychain-bes") <= {"ConfigMap supplychain-bes/besu-peers"}
     assert validators(kubeconfig) == 5
     assert operator.diff() == {}
 
@@ -105,7 +117,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert {d["path"] for d in diff["east/supplychain-bes/validator-1"]["differences"]} == {"image.besu.tag"}
     before = versions(kubeconfig)
     assert set(applied(operator.deploy()).values()) == {"upgrade"}
-    _, changed, gone = touched(before, versions(kubeconfig))
+    _, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
     assert not [
         name for name in (*changed, *gone) if name.startswith(("ConfigMap supplychain-bes/besu-genesis", "Pers"))
     ]
@@ -134,7 +146,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     before = versions(kubeconfig)
     events = operator.deploy("--allow-destructive", "broker")
     assert applied(events)["member-broker-1"] == "uninstall"
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
     assert not added
     assert not changed
     assert all("broker" in name for name in gone), gone
@@ -155,7 +167,7 @@ def test_a_quorum_network_gets_a_validator(bevel: Run, kubeconfig: str, tmp_path
     assert events == {"validator-4": "install", "propose-validator-4": "install", "emissary-ingress": "upgrade"}
     _, changed, gone = touched(before, versions(kubeconfig))
     assert not gone
-    assert all(name == "ConfigMap supplychain-quo/quorum-peers" for name in changed), changed
+    assert without_fingerprints(changed, "supplychain-quo") <= {"ConfigMap supplychain-quo/quorum-peers"}
     assert validators(kubeconfig, "validator-0", "istanbul_getValidators") == 5
     assert operator.diff() == {}
     assert operator("destroy", "--yes", "--purge-data").returncode == 0
