@@ -1,6 +1,6 @@
 """A changed Network in, what would be added, changed, removed or refused out: a pair of plans per file in growth/.
 
-A file names a preset, what had been changed before (`history`, each applied in turn) and the `change`; paths are
+A file names a preset, how it differed at the founding (`founded`), what had been changed before (`history`, each applied in turn) and the `change`; paths are
 dotted, a list element is its index, ``+`` appends, a value of null takes away. Nothing here meets a cluster.
 """
 
@@ -57,6 +57,7 @@ def network(document: dict[str, Any]) -> Network:
 def outcome(case: dict[str, Any]) -> dict[str, Any]:
     """What a change means, as the files have it."""
     document = yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text())
+    document = changed(document, case.get("founded", {}))
     past = Past.of(network(document))
     for edits in case.get("history", ()):
         document = changed(document, edits)
