@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from typing import TYPE_CHECKING
@@ -14,6 +13,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.deploy.needed_images import NeededChart, NeededImage
@@ -80,7 +80,7 @@ def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[Nee
     from bevel_tui.helm.chart_archive import is_archive_url
 
     lines = [
-        copy.format(source=shlex.quote(image.source), target=shlex.quote(image.target))
+        copy.format(source=quoted(image.source), target=quoted(image.target))
         for image in images
         if image.source != image.target
     ]
@@ -91,7 +91,7 @@ def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[Nee
             remedy="Add `pods: {mirror: registry.example.com/ledger}` to the preset.",
         )
     for chart in charts:
-        source, version = shlex.quote(chart.source), f"--version {chart.version} --destination charts"
+        source, version = quoted(chart.source), f"--version {chart.version} --destination charts"
         if chart.source.startswith("oci://"):
             lines.append(f"helm pull {source}/{chart.name} {version}")
         elif "://" in chart.source and is_archive_url(chart.source):

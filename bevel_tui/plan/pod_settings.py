@@ -15,7 +15,7 @@ from typing import Any
 from bevel_tui.plan.stated_values import add_stated_values
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, NODE_ROLE, POD_POLICY, WORKLOADS
-from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.release_steps import build_registry_login
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
 from bevel_tui.platforms.registry import platform
@@ -77,8 +77,8 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
         role: Role = "job" if kinds.isdisjoint(LONG_RUNNING) else roles.get(step.id, "job")
         if step.organization is None:
             role = "external-dns" if step.id == external_dns_id(step.cluster) else "gateway"
-        has_tessera = role == "member" and any(item.ref.name.startswith("tessera-") for item in step.expects)
-        rules = list_rules(step.cluster, role, has_tessera)
+        has_manager = role == "member" and any(item.ref.name.startswith(MANAGER_PREFIX) for item in step.expects)
+        rules = list_rules(step.cluster, role, has_manager)
         changed_step = _add_rules(step, rules) if rules else step
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
             changed_step = add_stated_values(changed_step, role, find_settings(step.cluster, role).values)
@@ -154,26 +154,26 @@ def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) ->
     )
 
 
-def _list_rules(network: Network, cluster: str, role: Role, has_tessera: bool) -> list[Rule]:
+def _list_rules(network: Network, cluster: str, role: Role, has_manager: bool) -> list[Rule]:
     """The rules for a release of a role. Empty if the planners have done all that they would do."""
     # sorted as in Helm's records, so that the installed rules generate the installed chart again
-    rules: list[Rule] = json.loads(json.dumps(list(_build_rules(network, cluster, role, has_tessera)), sort_keys=True))
+    rules: list[Rule] = json.loads(json.dumps(list(_build_rules(network, cluster, role, has_manager)), sort_keys=True))
     if network.has_current_defaults:
         return rules
     clusters = tuple(one.model_copy(update={"pods": Pods()}) for one in network.clusters)
     plain_network = network.model_copy(update={"pods": Pods(), "clusters": clusters})
-    return [] if rules == list(_build_rules(plain_network, cluster, role, has_tessera)) else rules
+    return [] if rules == list(_build_rules(plain_network, cluster, role, has_manager)) else rules
 
 
-def _build_rules(network: Network, cluster: str, role: Role, has_tessera: bool) -> Iterator[Rule]:
+def _build_rules(network: Network, cluster: str, role: Role, has_manager: bool) -> Iterator[Rule]:
     defaults = platform(network.platform.type).pod_defaults
     is_restricted = has_restricted_pods(network)
     build_rule = partial(_build_rule, network, cluster)
     if role in GATEWAY_ROLES:
         yield from ({"job": is_job, **build_rule(role, is_restricted=False)} for is_job in (False, True))
         return
-    if has_tessera:
-        yield {"job": False, "prefix": "tessera-", **build_rule("tessera", is_restricted=False)}
+    if has_manager:
+        yield {"job": False, "prefix": MANAGER_PREFIX, **build_rule("transaction-manager", is_restricted=False)}
         for prefix in defaults.root_workloads if defaults is not None and is_restricted else ():
             yield {"job": True, "prefix": prefix, **build_rule("job", is_restricted=False)}
     if role != "job":

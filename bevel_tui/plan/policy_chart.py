@@ -37,8 +37,8 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
     defaults = platform(network.platform.type).pod_defaults
     if defaults is None:
         return
-    quorum_role, fewest_nodes = defaults.quorum
-    quorum_ids = {step_id for step_id, role in find_roles(network).items() if role == quorum_role}
+    voter_role, fewest_nodes = defaults.voters
+    voter_ids = {step_id for step_id, role in find_roles(network).items() if role == voter_role}
     gateways = {step.cluster: str(step.service.namespace) for step in steps if isinstance(step, AddressStep)}
     releases: dict[str | None, list[ReleaseStep]] = {}
     for step in steps:
@@ -49,9 +49,9 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
         values: dict[str, Any] = {}
         if is_enabled(network, cluster, "network_policy"):
             values["ingress"] = list(_list_ingress_rules(network, organization, own_releases, gateways.get(cluster)))
-        has_quorum_nodes = len(quorum_ids) >= fewest_nodes and any(step.id in quorum_ids for step in own_releases)
-        if has_quorum_nodes and is_enabled(network, cluster, "disruption_budget"):
-            values["budget"] = {"role": quorum_role, "maxUnavailable": 1}
+        has_voter_nodes = len(voter_ids) >= fewest_nodes and any(step.id in voter_ids for step in own_releases)
+        if has_voter_nodes and is_enabled(network, cluster, "disruption_budget"):
+            values["budget"] = {"role": voter_role, "maxUnavailable": 1}
         if values and organization.state == "new":
             yield _build_step(network, organization, values)
 

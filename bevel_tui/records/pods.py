@@ -29,7 +29,7 @@ Role = Literal[
     "console",
     "validator",
     "member",
-    "tessera",
+    "transaction-manager",
     "steward",
     "network-service",
     "network-map",
@@ -214,7 +214,7 @@ class PodDefaults:
     resources: Mapping[Role, Mapping[Size, Resources]]
     database_resources: Mapping[Size, Resources]
     #: the role whose nodes form the quorum, and the smallest number of them that tolerates the loss of one
-    quorum: tuple[Role, int]
+    voters: tuple[Role, int]
     #: prefixes of the names of workloads that only run as root
     root_workloads: tuple[str, ...] = ()
 

@@ -1,6 +1,6 @@
 """A changed Network in, what would be added, changed, removed or refused out: a pair of plans per file in growth/.
 
-A file names a preset, how it differed at the founding (`founded`), what had been changed before (`history`, each applied in turn) and the `change`; paths are
+A file names a preset, its `defaults` (2024 if omitted), what had been changed before (`history`, each applied in turn) and the `change`; paths are
 dotted, a list element is its index, ``+`` appends, a value of null takes away. Nothing here meets a cluster.
 """
 
@@ -54,10 +54,13 @@ def network(document: dict[str, Any]) -> Network:
     return parse(yaml.safe_dump(document))
 
 
+def found(case: dict[str, Any]) -> dict[str, Any]:
+    return {**yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text()), "defaults": case.get("defaults", 2024)}
+
+
 def outcome(case: dict[str, Any]) -> dict[str, Any]:
     """What a change means, as the files have it."""
-    document = yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text())
-    document = changed(document, case.get("founded", {}))
+    document = found(case)
     past = Past.of(network(document))
     for edits in case.get("history", ()):
         document = changed(document, edits)
@@ -109,7 +112,7 @@ def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.yaml")), ids=lambda path: path.stem)
 def test_changed_network_can_be_deployed_again_after_destroy(path: Path) -> None:
     case = yaml.safe_load(path.read_text())
-    document = yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text())
+    document = found(case)
     past = Past.of(network(document))
     for edits in (*case.get("history", ()), *([] if case["expect"].get("refuse") else [case["change"]])):
         document = changed(document, edits)

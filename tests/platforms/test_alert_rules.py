@@ -251,7 +251,7 @@ def test_fabric_nodes_without_metrics_are_upgraded_for_them() -> None:
     for preset, expected in ((FABRIC, True), ({**FABRIC, "monitoring": None}, False)):
         # only organizations of earlier versions lack metrics, and those are open
         organizations = [{**organization, "exposure": "open"} for organization in preset["organizations"]]
-        steps = build(Network.model_validate({**preset, "organizations": organizations})).steps
+        steps = build(Network.model_validate({**preset, "defaults": 2024, "organizations": organizations})).steps
         nodes = [step for step in steps if isinstance(step, ReleaseStep) and step.chart == "fabric-orderernode"]
         assert [any("metrics" in form.correction for form in step.earlier) for step in nodes] == [expected] * 3
 

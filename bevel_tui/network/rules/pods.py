@@ -46,7 +46,7 @@ def check_roles(network: Network) -> Iterator[Problem]:
     if not stated_roles:
         return
     roles = {*find_roles(network).values(), "job"}
-    roles |= {"tessera"} if getattr(network.platform, "transaction_manager", None) == "tessera" else set()
+    roles |= {"transaction-manager"} if getattr(network.platform, "transaction_manager", "none") != "none" else set()
     roles |= {"gateway"} if network.gateway.type != "none" else set()
     roles |= {"external-dns"} if network.dns.external_dns is not None else set()
     for path, role in stated_roles:
@@ -60,7 +60,7 @@ def check_values(network: Network) -> Iterator[Problem]:
     for path, pods in _list_pods(network):
         for role, settings in pods.roles.items():
             values_path = (*path, "roles", role, "values")
-            if settings.values and role in ("job", "tessera"):
+            if settings.values and role in ("job", "transaction-manager"):
                 message = f"the role {role} has no chart of its own; use the values of the node's role"
                 yield error("values-refused", values_path, message)
             else:

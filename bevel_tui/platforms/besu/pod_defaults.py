@@ -13,13 +13,16 @@ POD_DEFAULTS = PodDefaults(
     resources={
         "validator": _NODE,
         "member": _NODE,
-        "tessera": {"production": make_resources("250m 1Gi", "2 4Gi"), "small": make_resources("50m 512Mi", "2 2Gi")},
+        "transaction-manager": {
+            "production": make_resources("250m 1Gi", "2 4Gi"),
+            "small": make_resources("50m 512Mi", "2 2Gi"),
+        },
     },
     database_resources={
         "production": make_resources("100m 512Mi", "1 2Gi"),
         "small": make_resources("25m 384Mi", "1 1Gi"),
     },
-    quorum=("validator", 4),
+    voters=("validator", 4),
     # the subcharts for Tessera and its certificate
     root_workloads=("tessera-", "tls"),
 )

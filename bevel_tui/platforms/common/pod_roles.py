@@ -12,6 +12,9 @@ from bevel_tui.records.pods import Role
 
 _ROLES = frozenset(get_args(Role))
 
+#: begins the workloads of the role `transaction-manager`, which belong to the release of a member
+MANAGER_PREFIX = "tessera-"
+
 
 def find_roles(network: Network) -> dict[str, Role]:
     """Return the role of the long-running pods of the ledger's releases, by step id. Other releases are missing."""

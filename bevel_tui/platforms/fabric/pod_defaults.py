@@ -19,5 +19,5 @@ POD_DEFAULTS = PodDefaults(
         "production": make_resources("250m 512Mi", "2 2Gi"),
         "small": make_resources("25m 128Mi", "1 512Mi"),
     },
-    quorum=("orderer", 3),
+    voters=("orderer", 3),
 )

@@ -26,8 +26,8 @@ PLATFORM = Platform(
     volumes={
         "quorum-node": (
             Volume("storage.size", "ledger"),
-            Volume("tessera.storage.size", "fixed", "tessera"),
-            Volume("tessera.storage.dbSize", "database", "tessera"),
+            Volume("tessera.storage.size", "fixed", "transaction-manager"),
+            Volume("tessera.storage.dbSize", "database", "transaction-manager"),
         ),
     },
     modules={

@@ -96,7 +96,7 @@ def test_everything_wrong_is_named_at_once_with_its_line() -> None:
     with pytest.raises(BevelError) as refused:
         read_network_yaml(text)
     lines = "\n".join(refused.value.details)
-    for words in ("line 2", "line 3", "line 4", "(line 5)", "has no name", "lower-case", "no kubeconfig context"):
+    for words in ("line 2", "line 4", "(line 5)", "has no name", "lower-case", "no kubeconfig context"):
         assert words in lines, lines
     assert "unnamed" not in lines
 

@@ -1,7 +1,7 @@
 # Another version is an upgrade of every node, and of nothing else.
 preset: besu-two-clusters
 change:
-  platform.version: 26.8.1
+  platform.version: 23.10.3
 expect:
   change:
     east/supplychain-bes/member-supplychain-1:
