@@ -28,6 +28,7 @@ ROOT = Path(__file__).parents[2]
 PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
 #: presets that are deployed with stand-in charts
 CHOSEN = (
+    "besu-consortium",
     "besu-two-clusters",
     "corda-enterprise-two-clusters",
     "corda-two-clusters",

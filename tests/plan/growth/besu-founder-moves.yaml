@@ -3,6 +3,9 @@ preset: besu-two-clusters
 change:
   organizations.0.namespace: elsewhere
 expect:
+  change:
+    east/gateway:
+    - service.ports
   add:
   - east/elsewhere/genesis
   - east/elsewhere/member-supplychain-1

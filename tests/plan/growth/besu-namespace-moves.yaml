@@ -3,6 +3,9 @@ preset: besu-two-clusters
 change:
   organizations.1.namespace: carrier-two
 expect:
+  change:
+    west/gateway:
+    - service.ports
   add:
   - west/carrier-two/genesis
   - west/carrier-two/member-carrier-1
