@@ -140,7 +140,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
             await press(pilot, "ctrl+n")
             assert here(pilot) == section
         shows(pilot, "besu-network")
-        assert "validators: 4" in str(setup.text())
+        assert str(setup.text()).count("validators: 2") == 2
         await press(pilot, "ctrl+n")
         assert isinstance(app.screen, Dialog)
         await press(pilot, "s")
@@ -276,7 +276,7 @@ async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.Monkey
         setup.draft.set(("clusters", 1, "domain"), "west.acme.org")
         await press(pilot, "ctrl+n")
         assert here(pilot) == "review"
-        assert "validators: 4" in str(setup.text())
+        assert str(setup.text()).count("validators: 2") == 2
 
 
 async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
