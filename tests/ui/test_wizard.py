@@ -234,7 +234,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         await ready_now(pilot)
         await type_text(pilot, "many")
         shows(pilot, "✗ must be an integer")
-        await type_text(pilot, "3")
+        await type_text(pilot, "1")  # the other organization has two
         shows(pilot, "! with 3 validators")  # three stand the loss of none: unwise, and allowed
         await press(pilot, "ctrl+n")
         assert here(pilot) == "services"
@@ -294,7 +294,7 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
         table.focus()
         await press(pilot, "shift+up", "shift+up")
         shows(pilot, "bank (founder)")
-        assert setup.draft.get(("organizations", 0, "besu", "validators")) == 4
+        assert setup.draft.get(("organizations", 0, "besu", "validators")) == 2
         await press(pilot, "down", "d")
         assert [setup.draft.get(("organizations", i, "name")) for i in range(2)] == ["bank", "carrier"]
         await press(pilot, "up", "d", "d")
