@@ -51,11 +51,16 @@ async def test_too_many_requests_now_and_then(scene: Scene) -> None:
 @fault("500 bursts", "what only reads is repeated; the run succeeds")
 async def test_bursts_of_500_when_something_is_read_by_us(scene: Scene) -> None:
     turn = every(5)
+    refused: list[str] = []
 
     def burst(request: Any) -> Any:
         ours = request.headers.get("User-Agent", "").startswith("bevel-tui")
         reading = request.method == "GET" and "watch" not in request.query
-        return answer(500, "InternalError", "etcdserver: leader changed") if ours and reading and next(turn) else None
+        # by chance, all four attempts of one request could meet the fault, and the client would rightly give up
+        if not (ours and reading and next(turn)) or refused.count(request.path_qs) >= 3:
+            return None
+        refused.append(request.path_qs)
+        return answer(500, "InternalError", "etcdserver: leader changed")
 
     scene.spoil("east", burst)
     assert ended(await scene.deploy())[0] == 0

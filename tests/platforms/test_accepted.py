@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
@@ -68,7 +69,7 @@ async def test_every_builtin_object_is_accepted(plane: planes.Plane) -> None:
                 asked.add(str(step.namespace))
                 made = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": step.namespace}}
                 assert await asyncio.to_thread(post, plane, "/api/v1/namespaces", made) is None
-            for manifest in module.manifests(step):
+            for manifest in manifests(step):
                 if manifest["apiVersion"].startswith("getambassador.io/"):
                     continue
                 name = f"{topology.name} {step.namespace} {manifest['kind']}/{manifest['metadata']['name']}"
