@@ -367,7 +367,8 @@ async def test_a_limit_range_that_refuses_the_pods_is_quoted(scene: Scene) -> No
         "spec": {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]},
     }
     await occupy(scene, NAMESPACE, limits)
-    events = await scene.deploy()
+    probe = scene.network.probe.model_copy(update={"admission": False})  # or the run would not begin
+    events = await scene.deploy(network=scene.network.model_copy(update={"probe": probe}))
     code, reasons = ended(events)
     assert code == 1
     assert "a LimitRange in namespace supplychain-bes" in reasons
