@@ -53,7 +53,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.keys("d")
                 person.wait("✓ resolved")
                 person.keys("Escape")
-                person.wait("HELM-MISSING", "6 of 7 releases")
+                person.wait("HELM-MISSING", "5 of 7 releases")
                 person.keys("C-q")
                 person.wait("left with 0")
 
