@@ -82,11 +82,11 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("a")
     screen.wait("1 Reinstall the release")
     screen.keys("1")
-    screen.wait("Reinstall release member-carrier-1?")
+    screen.wait("Reinstall release validator-carrier-2?")
     screen.keys("d")
     screen.wait("succeeded", "is deployed")
     screen.keys("Escape")
-    screen.wait("resolved Service besu-node-member-carrier-1")
+    screen.wait("resolved Service besu-node-validator-carrier-2")
     screen.keys("Escape", "Escape")
     screen.wait("b break something")
 

@@ -1,0 +1,13 @@
+# With the current defaults, two releases announce and admit all new validators.
+preset: besu-two-clusters
+defaults: 2026
+change:
+  organizations.0.besu.validators: 5
+expect:
+  add:
+  - east/supplychain-bes/admit-validators
+  - east/supplychain-bes/announce-validators
+  - east/supplychain-bes/validator-5
+  change:
+    east/gateway:
+    - service.ports
