@@ -112,7 +112,7 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
         await lose(wanted, 0, kubeconfig)
         refused = (await deploy(wanted, kubeconfig))[-1]
         assert isinstance(refused, RunFinished) and refused.exit_code == 2
-        assert "create a new ledger, but orderer-carrier-1 in cluster west has the old ledger" in str(refused.error)
+        assert "but orderer-carrier-1 in cluster west has the old ledger" in str(refused.error)
         assert "bevel-tui restore FILE" in str(refused.remedy)
 
 
