@@ -39,6 +39,8 @@ PATTERNS: dict[str, str] = {
     r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$": "must be a registry with an optional path, such as registry.example.com/team",
     r"^[^\x00-\x1f]+$": "must be a path without control characters",
     r"^[A-Za-z0-9-][A-Za-z0-9_-]*$": "can contain only letters, digits, hyphens and underscores, and must not begin with an underscore",
+    r"^[1-9][0-9]{0,4}(ms|s|m)$": "must be a duration such as 500ms or 2s",
+    r"^0x[0-9a-fA-F]{40}$": "must be an address in quotes: 0x followed by 40 hexadecimal digits",
     r"^oci://": "must be a URL that begins with oci://",
     r"^sha256:[0-9a-f]{64}$": "must be sha256: followed by 64 hexadecimal digits",
     r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$": "must be an X.509 subject such as O=Supplychain,L=London,C=GB",
