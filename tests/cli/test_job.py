@@ -107,7 +107,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     assert events[-1]["exit_code"] == 0
     assert events[0]["simulated"] == ["east", "west"]
     applied = [event for event in events if event["type"] == "release-applied"]
-    assert len(applied) == 14
+    assert len(applied) == 16
     assert all(event["chart_source"] and event["chart_digest"].startswith("sha256:") for event in applied)
     checks = [event["result"] for event in events if event["type"] == "check-done"]
     assert {check["status"] for check in checks} == {"ok"}
