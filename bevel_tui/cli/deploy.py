@@ -96,7 +96,7 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
         _must_exist(source)
     if not options.sandbox:
         is_asked = not options.yes and sys.stdin.isatty()
-        version_notes = asyncio.run(list_version_notes(network, options.kubeconfig)) if is_asked else ()
+        version_notes = await list_version_notes(network, options.kubeconfig) if is_asked else ()
         confirm(
             f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
             yes=options.yes,
