@@ -17,6 +17,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 #: a command -> why it is not run here
 NOT_HERE = {
+    r"curl -s localhost:8548 ": "it needs kubectl port-forward, which simulated clusters refuse",
     "kubectl --context bevel-west -n carrier-bes logs job/admit-validators": "the Job exists only in a consortium",
     r"bevel-tui deploy .*--forget-cluster": "it needs a cluster that is gone for ever",
     r"(aws|az|gcloud|doctl|kubelogin) ": "a managed cloud's own program, and an account there",

@@ -195,7 +195,8 @@ def repository(scene: Scene) -> Web:
 )
 @tiny
 async def test_a_chart_repository_that_goes_away(scene: Scene) -> None:
-    scene.network = as_open(scene.network)  # these charts have only what the patches of the open form look for
+    # these charts have only what the patches of the open form with Bevel's defaults look for
+    scene.network = as_open(scene.network).model_copy(update={"defaults": 2024})
     charts = repository(scene)
     url = f"http://{charts.host}"
     try:
