@@ -54,7 +54,9 @@ def environment(folder: Path) -> dict[str, str]:
     places = {
         name: str(folder / name.lower()) for name in ("HOME", "XDG_STATE_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME")
     }
-    return {**os.environ, **places, "KUBECONFIG": str(folder / "nothing"), "TERM": "xterm-256color"}
+    # readline exports these two, so a worker of pytest-xdist has them, and they would hide the terminal's size
+    inherited = {name: value for name, value in os.environ.items() if name not in ("COLUMNS", "LINES")}
+    return {**inherited, **places, "KUBECONFIG": str(folder / "nothing"), "TERM": "xterm-256color"}
 
 
 @contextmanager

@@ -224,12 +224,7 @@ class DeployScreen(BaseScreen):
         offers += [("b", "break something")] if self.check_action("practise", ()) else []
         offers += [("Esc", "edit")] if self._from_wizard else []
         if offers:
-            lines += run_panels.wrap(
-                canvas,
-                "Next:",
-                *(span for key, words in offers for span in ((f"  {key}", "cyan"), f" {words}")),
-                hang=7,
-            )
+            lines += run_panels.list_keys(canvas, "Next:", offers)
         return lines
 
     def _list_addresses(self, canvas: Canvas) -> list[Line]:
