@@ -423,6 +423,20 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
     return _restore_styles(full_text, pieces, clean_spans, hang)
 
 
+def list_keys(canvas: Canvas, title: str, keys: Sequence[tuple[str, str]]) -> list[Line]:
+    """Keys and what each one does, after a title. A line never ends within an entry."""
+    lines: list[Line] = [((title, ""),)]
+    used = len(title)
+    for key, words in keys:
+        width = len(f"  {key} {words}")
+        if used + width > canvas.width:
+            lines.append(((" " * len(title), ""),))
+            used = len(title)
+        lines[-1] += ((f"  {key}", "cyan"), (f" {words}", ""))
+        used += width
+    return lines
+
+
 def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
     """A shell command. Long commands continue after a backslash, so that they can be pasted."""
     shell_words, lines, line = _WORD.findall(clean(text)), [], ""

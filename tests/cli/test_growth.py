@@ -183,7 +183,7 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     before = versions(kubeconfig)
     assert applied(operator.deploy()) == {"peer1": "install", "peer1-allchannel": "install"}
     added, changed, gone = touched(before, versions(kubeconfig))
-    assert (changed, gone) == ({"Secret carrier-net/fabric-passwords"}, set())
+    assert (without_fingerprints(changed, "carrier-net"), gone) == ({"Secret carrier-net/fabric-passwords"}, set())
     assert not [name for name in added if "anchorpeer" in name]
     assert operator.diff() == {}
 

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from tests.faults.grounds import Ground, real
-from tests.faults.processes import Events, follow, kill_a_helm
+from tests.faults.processes import Events, follow, helms, kill
 from tests.faults.seeds import Site
 from tests.faults.soak import SMALL, TINY, helm_program
 
@@ -83,22 +83,29 @@ def test_killed_helm_is_reported_and_its_release_repaired(
     before = site.dump()
     environ = {"BEVEL_TUI_HELM": "sdk" if driver == "sdk" else helm_program()}
     step = f"east/alpha{site.tag}-bes/validator-1"
-    killed: list[bool] = []
-    awaited = [finished(f"east/alpha{site.tag}-bes/genesis"), changed(step, "Job")]
+    killed: list[int] = []
+    awaited = [finished(f"east/alpha{site.tag}-bes/{name}") for name in ("genesis", "ledger-policies")]
+    awaited.append(changed(step, "Job"))
 
     def is_in_hook(event: dict[str, Any]) -> bool:
         """Whether the last release is the only one at work, and has its hook."""
         awaited[:] = [condition for condition in awaited if not condition(event)]
         return not awaited
 
+    def kill_helms() -> None:
+        """All of them: an idle process of the SDK looks like the one at work."""
+        killed.extend(helms(process.pid))
+        for pid in killed:
+            kill(pid)
+
     # the hook waits for its image, and Helm for the hook
     os.kill(ground.player, signal.SIGUSR1)
     try:
         process = site.start(environ)
-        events = follow(process, is_in_hook, lambda: killed.append(kill_a_helm(process.pid)))
+        events = follow(process, is_in_hook, kill_helms)
     finally:
         os.kill(ground.player, signal.SIGUSR2)
-    assert killed == [True]
+    assert killed
     assert process.returncode == 1, events[-1]
     assert [name for name, outcome in outcomes(events).items() if outcome == "failed"] == [step]
     assert "Helm" in events[-1]["error"], events[-1]["error"]

@@ -123,7 +123,7 @@ def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
         checks = [e["result"]["status"] for e in found if e["type"] == "check-done"]
         assert set(checks) <= {"ok", "skipped"}, told(first, player)
         assert "ok" in checks or network.gateway.type == "none", "a network behind gateways answers from outside"
-        assert found[0]["simulated"] == sorted(cluster.name for cluster in network.clusters)
+        assert found[0]["simulated"] == [cluster.name for cluster in network.clusters]
 
         before = [plane.mutations() for plane in clusters]
         assert all(before), "requests are counted"

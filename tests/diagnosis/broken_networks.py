@@ -394,9 +394,10 @@ BROKEN: tuple[Broken, ...] = (
 )
 
 
-def network() -> Network:
-    """The network in which the faults are made."""
-    return api.load(PRESET)
+def network(defaults: int = 2024) -> Network:
+    """The network in which the faults are made. Today's defaults prevent two of them: the pods pass `restricted`, and
+    the network's own policy admits what `only-ours` leaves out."""
+    return api.load(PRESET).model_copy(update={"defaults": defaults})
 
 
 class Played(NamedTuple):
@@ -423,8 +424,9 @@ class Person:
         paths = os.pathsep.join([*map(str, tools), os.environ["PATH"]])
         self.environment = {**os.environ, "PATH": paths, "KUBECONFIG": kubeconfig, "HOME": str(folder)}
 
-    async def deploy(self) -> None:
+    async def deploy(self, defaults: int = 2024) -> None:
         """Deploy the network. Raises RuntimeError with the last events of a run that fails."""
+        self.network = network(defaults)
         events = [
             event async for event in api.deploy(self.network, RunOptions(kubeconfig=self.kubeconfig, journal=False))
         ]
@@ -468,12 +470,12 @@ class Person:
 
 
 @asynccontextmanager
-async def sandbox(folder: Path) -> AsyncIterator[Person]:
+async def sandbox(folder: Path, defaults: int = 2024) -> AsyncIterator[Person]:
     """The network, deployed on a simulated API server."""
     domains = [cluster.domain for cluster in network().clusters if cluster.domain]
     async with serve([ClusterSpec(CONTEXT)], speed=40, state_dir=folder / "state", domains=domains) as running:
         person = Person(str(running.kubeconfig), folder, running)
-        await person.deploy()
+        await person.deploy(defaults)
         yield person
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.diagnosis.broken_networks import BROKEN, Broken, play, sandbox
+from tests.diagnosis.broken_networks import BROKEN, play, sandbox
 from tests.diagnosis.test_remedies import FINDINGS
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1500)]
@@ -55,22 +55,22 @@ NOT_TYPED = {
     "RUN-FAILED",  # its command is that of HELM-MISSING
     "SVC-NONODE",  # simulated load balancers ignore the label that it removes
 }
-#: two networks share the work
-HALVES = (BROKEN[: len(BROKEN) // 2], BROKEN[len(BROKEN) // 2 :])
+#: two networks share the work, by their defaults
+HALVES = {2024: BROKEN[: len(BROKEN) // 2], 2026: BROKEN[len(BROKEN) // 2 :]}
 
 
 async def test_a_rollout_of_everything_is_no_problem(tmp_path: Path) -> None:
-    async with sandbox(tmp_path) as person:
+    async with sandbox(tmp_path, 2026) as person:
         said = await person.run("k rollout restart statefulset; kubectl -n carrier-net rollout restart statefulset")
         assert said.count("restarted") == 7, said
         for _ in range(5):
             assert [(finding.code, finding.cause) for finding in (await person.look()).findings] == []
 
 
-@pytest.mark.parametrize("faults", HALVES, ids=("first-half", "second-half"))
-async def test_proposed_commands_mend_what_people_broke(faults: tuple[Broken, ...], tmp_path: Path) -> None:
-    async with sandbox(tmp_path) as person:
-        played = {fault.name: await play(fault, person, compare=False) for fault in faults}
+@pytest.mark.parametrize("defaults", HALVES)
+async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path: Path) -> None:
+    async with sandbox(tmp_path, defaults) as person:
+        played = {fault.name: await play(fault, person, compare=False) for fault in HALVES[defaults]}
     assert {name: (one.grade, one.left) for name, one in played.items()} == dict.fromkeys(played, ("exact", ()))
     assert {name: one.first and one.first.code for name, one in played.items()} == {
         name: TYPED[name] for name in played
