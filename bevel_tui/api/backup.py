@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
-from bevel_tui.api.auto_domains import resolve_running
+from bevel_tui.api.running_network import resolve_running
 
 if TYPE_CHECKING:
     from bevel_tui.backup.encrypted_backup_file import Backup

@@ -83,7 +83,7 @@ def deploy(preset: str, **options: object) -> int:
 
 
 async def _run_deployment(preset: str, options: Deployment) -> int:
-    from bevel_tui.api.auto_domains import list_version_notes
+    from bevel_tui.api.running_network import list_version_notes
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.views.next_steps import after, lines
     from bevel_tui.views.run_panels import without_records

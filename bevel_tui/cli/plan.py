@@ -93,7 +93,7 @@ def plan(
 
 def _print_version_notes(network: Network, kubeconfig: str | None) -> None:
     """Say on stderr that an upgrade cannot be undone, or that the version is no longer maintained."""
-    from bevel_tui.api.auto_domains import list_version_notes
+    from bevel_tui.api.running_network import list_version_notes
 
     for note in asyncio.run(list_version_notes(network, kubeconfig)):
         sys.stderr.write(f"note: {note}\n")

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.api.auto_domains import decided_network
+from bevel_tui.api.running_network import decided_network
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.network.domain_option import set_domains

@@ -237,7 +237,7 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True) -
         return network
     import asyncio
 
-    from bevel_tui.api.auto_domains import decided_network
+    from bevel_tui.api.running_network import decided_network
 
     return asyncio.run(decided_network(network, kubeconfig))
 

@@ -1,4 +1,4 @@
-"""What a deployment has decided: host names with the addresses of gateways (`clusters[].domain: auto`), and defaults."""
+"""What a preset leaves to the deployment, read from the running network: domains (`domain: auto`), defaults, version."""
 
 from __future__ import annotations
 
@@ -13,20 +13,20 @@ async def decided_network(network: Network, kubeconfig: str | None = None) -> Ne
 
     Domains stay undecided in clusters that are not deployed, or cannot be read.
     """
-    from bevel_tui.deploy.read_auto_domains import read_decided_network
+    from bevel_tui.deploy.read_running_network import read_decided_network
 
     return await read_decided_network(network, kubeconfig)
 
 
 async def resolve_running(network: Network, kubeconfig: str | None = None) -> Network:
     """The Network with the `defaults` and the version that it runs with, if its preset omits them. The clusters are only read."""
-    from bevel_tui.deploy.read_auto_domains import read_running_defaults
+    from bevel_tui.deploy.read_running_network import read_running_defaults
 
     return await read_running_defaults(network, kubeconfig)
 
 
 async def list_version_notes(network: Network, kubeconfig: str | None = None) -> tuple[str, ...]:
     """What a deployment of the Network would mean for the version that runs. The clusters are only read."""
-    from bevel_tui.deploy.read_auto_domains import read_version_notes
+    from bevel_tui.deploy.read_running_network import read_version_notes
 
     return await read_version_notes(network, kubeconfig)

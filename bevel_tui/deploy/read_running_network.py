@@ -1,4 +1,4 @@
-"""What a deployment has decided (host names with the addresses of gateways, and defaults), for commands that do not deploy."""
+"""Completes a preset from the records of its running network, for commands that do not deploy."""
 
 from __future__ import annotations
 
