@@ -7,12 +7,12 @@ validates), and for `kubectl explain`. The schemas are the reduced ones in data/
 from __future__ import annotations
 
 import hashlib
-import json
 from functools import cache
 from typing import Any
 
 from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable, builtin_kinds
+from bevel_tui.sandbox.apiserver.store import dumps
 
 #: `swagger: "2.0"` as gnostic protobuf, which is enough for clients to find that a kind is unknown
 V2_PROTOBUF = b"\x0a\x032.0"
@@ -70,7 +70,7 @@ def _builtin_document(group: str, version: str) -> bytes:
 
 
 def _encode_document(kinds: list[Kind]) -> bytes:
-    return json.dumps(_build_document(kinds), separators=(",", ":")).encode()
+    return dumps(_build_document(kinds))
 
 
 def _build_document(kinds: list[Kind]) -> dict[str, Any]:

@@ -8,10 +8,11 @@ bounded history, and requests for older versions get 410 Expired.
 from __future__ import annotations
 
 import asyncio
-import json
 from collections import deque
 from collections.abc import Iterator
 from typing import Any, Literal, NamedTuple
+
+from pydantic_core import to_json
 
 from bevel_tui.records.objects import MutableObject, get_metadata
 
@@ -219,5 +220,5 @@ def copy_tree(value: Any) -> Any:
 
 
 def dumps(value: Any) -> bytes:
-    """Serialize as compact JSON in UTF-8."""
-    return json.dumps(value, separators=(",", ":"), ensure_ascii=False).encode()
+    """Serialize as compact JSON in UTF-8. The module `json` would take a tenth of the sandbox's processor time."""
+    return to_json(value)
