@@ -58,7 +58,8 @@ def plan(
     forget_clusters: tuple[str, ...],
 ) -> int:
     """Print the plan or the changes. With --exit-code, exit 6 if something would change."""
-    from bevel_tui.plan.build import pause_garbage_collection, refuse_new_network
+    from bevel_tui.garbage_collection import pause_garbage_collection
+    from bevel_tui.plan.build import refuse_new_network
 
     network = options.load_network(preset, own, decide=False)
     if not (diff or exit_code):

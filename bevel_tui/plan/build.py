@@ -6,11 +6,10 @@ missing steps, and a check for each cluster. It reads no kubeconfig and resolves
 
 from __future__ import annotations
 
-import contextlib
-import gc
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.gateways import external_dns
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network import rules
@@ -42,18 +41,6 @@ from bevel_tui.records.steps import CheckStep, Endpoint, HandoffStep, ReleaseSte
 
 #: nominal seconds for the check of a cluster
 CHECK_SECONDS = 1.0
-
-
-@contextlib.contextmanager
-def pause_garbage_collection() -> Iterator[None]:
-    """Pause the search for unused objects. A large plan has millions of objects, and all of them are used."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()
 
 
 @pause_garbage_collection()

@@ -466,11 +466,12 @@ class Network(Model):
     def pod_settings(self, cluster: str, role: Role) -> RoleSettings:
         """What the preset states for the pods of a role in a cluster. `placement` and `registry` are the weakest place."""
         local = self.cluster(cluster).pods
-        general = PodSettings.model_construct(
-            node_selector=self.placement.node_selector,
-            tolerations=self.placement.tolerations or None,
-            pull_secret=self.registry.pull_secret if self.registry else None,
-        )
+        stated = {
+            "node_selector": self.placement.node_selector,
+            "tolerations": self.placement.tolerations or None,
+            "pull_secret": self.registry.pull_secret if self.registry else None,
+        }
+        general = PodSettings().model_copy(update=stated)
         return combine_settings(general, self.pods, local, self.pods.roles.get(role), local.roles.get(role))
 
     def dns_mode(self, cluster: Cluster) -> DnsMode:

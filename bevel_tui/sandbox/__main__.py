@@ -11,9 +11,9 @@ import logging
 import sys
 from pathlib import Path
 
+from bevel_tui.garbage_collection import reduce_garbage_collection
 from bevel_tui.import_lock import serialize_imports
 from bevel_tui.records.errors import BevelError, ExitCode
-from bevel_tui.sandbox.process import run_foreground
 
 
 def _parse_arguments(argv: list[str]) -> argparse.Namespace:
@@ -36,6 +36,9 @@ def _print_path(path: Path) -> None:
 def main(argv: list[str] | None = None) -> int:
     """Run until a signal arrives. Returns the exit code."""
     serialize_imports()
+    reduce_garbage_collection()
+    from bevel_tui.sandbox.process import run_foreground
+
     options = _parse_arguments(sys.argv[1:] if argv is None else argv)
     logging.basicConfig(
         stream=sys.stderr, level=logging.DEBUG if options.verbose else logging.WARNING, format="sandbox: %(message)s"

@@ -21,6 +21,7 @@ from contextlib import AsyncExitStack, suppress
 from functools import partial
 from pathlib import Path
 
+from bevel_tui.garbage_collection import reduce_garbage_collection
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.sandbox.assembly import Conductor
 from bevel_tui.sandbox.process import save_memory
@@ -117,6 +118,7 @@ def main() -> None:
     # what a server refused a controller, which tries again
     logging.getLogger("bevel_tui.sandbox").setLevel(logging.DEBUG)
     save_memory()
+    reduce_garbage_collection()
     asyncio.run(play(options.kubeconfig, options.contexts, options.domain, options.speed, vault=options.vault))
 
 
