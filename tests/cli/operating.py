@@ -12,6 +12,7 @@ from typing import Any
 
 import yaml
 
+from bevel_tui.clusters.state import fingerprints
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
@@ -27,7 +28,7 @@ KINDS = [
 #: what every change of a network writes: its own inventory
 OURS = "bevel-tui"
 
-Versions = dict[tuple[str, str, str, str], str]
+Versions = dict[tuple[str, str, str, str], dict[str, Any]]
 
 
 async def _versions(kubeconfig: str) -> Versions:
@@ -43,7 +44,7 @@ async def _versions(kubeconfig: str) -> Versions:
                 for obj in listed:
                     meta = obj["metadata"]
                     if meta.get("namespace") not in {"kube-system", "kube-node-lease", OURS}:
-                        found[context, kind, meta.get("namespace", ""), meta["name"]] = meta["resourceVersion"]
+                        found[context, kind, meta.get("namespace", ""), meta["name"]] = obj
     return found
 
 
@@ -88,16 +89,30 @@ def versions(kubeconfig: str) -> Versions:
 
 
 def touched(before: Versions, after: Versions) -> tuple[set[str], set[str], set[str]]:
-    """Objects added, changed and gone, as ``kind namespace/name``; the gateway, which gets ports, left out."""
+    """Objects added, changed and gone, as ``kind namespace/name``.
+
+    What follows every node is left out: the gateway's ports, Helm's records of the policies, and the fingerprints.
+    """
 
     def words(keys: Any) -> set[str]:
-        return {f"{kind} {space}/{name}" for _, kind, space, name in keys if "emissary-ingress" not in name}
+        own = [key for key in keys if "emissary-ingress" not in key[3] and ".ledger-policies." not in key[3]]
+        return {f"{kind} {space}/{name}" for _, kind, space, name in own}
 
     return (
         words(after.keys() - before.keys()),
-        words(key for key in before.keys() & after.keys() if before[key] != after[key]),
+        words(key for key in before.keys() & after.keys() if _is_changed(before[key], after[key])),
         words(before.keys() - after.keys()),
     )
+
+
+def _is_changed(old: dict[str, Any], new: dict[str, Any]) -> bool:
+    """Whether the object was written. After a new fingerprint, the rest of its content decides."""
+    old, new = copy.deepcopy(old), copy.deepcopy(new)
+    marks = [obj["metadata"].get("annotations", {}).pop(fingerprints.ANNOTATION, None) for obj in (old, new)]
+    if marks[0] != marks[1]:
+        for obj in (old, new):
+            obj["metadata"] |= {"resourceVersion": "", "managedFields": []}
+    return old != new
 
 
 def applied(events: list[dict[str, Any]]) -> dict[str, str]:

@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from tests.cli.connecting import handshakes, leaked, profiles
-from tests.cli.operating import Operator, Run, Versions, applied, touched, validators, versions
+from tests.cli.operating import Operator, Run, applied, touched, validators, versions
 
 pytestmark = pytest.mark.sandbox
 
@@ -25,17 +25,6 @@ ROOT = Path(__file__).parents[2]
 def preset(name: str) -> dict[str, Any]:
     document: dict[str, Any] = yaml.safe_load((ROOT / "presets" / f"{name}.yaml").read_text())
     return document
-
-
-def without_policies(objects: Versions) -> Versions:
-    """The objects except Helm's records of the policies, which follow the other organizations and validators."""
-    return {key: version for key, version in objects.items() if ".ledger-policies." not in key[3]}
-
-
-def without_fingerprints(changed: set[str], namespace: str) -> set[str]:
-    """The changed objects except a namespace and its claims, whose annotations list the keys of a new node."""
-    annotated = (f"Namespace /{namespace}", f"PersistentVolumeClaim {namespace}/")
-    return {name for name in changed if not name.startswith(annotated)}
 
 
 @pytest.fixture(scope="module")
@@ -74,10 +63,10 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert ports["observed"] is None
     before = versions(kubeconfig)
     assert applied(operator.deploy()) == {"emissary-ingress": "upgrade", "member-supplychain-2": "install"}
-    added, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
+    added, changed, gone = touched(before, versions(kubeconfig))
     assert all("member-supplychain-2" in name for name in added), added
     assert not gone
-    assert without_fingerprints(changed, "supplychain-bes") <= {"ConfigMap supplychain-bes/besu-peers"}
+    assert changed <= {"ConfigMap supplychain-bes/besu-peers"}
     assert operator.diff() == {}
 
     # an organization: the founder's nodes are not touched at all
@@ -86,7 +75,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     events = applied(operator.deploy())
     del events["ledger-policies"]  # the new organization's, and those that admit it
     assert events == {"genesis": "install", "member-broker-1": "install", "emissary-ingress": "upgrade"}
-    added, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
+    added, changed, gone = touched(before, versions(kubeconfig))
     assert not gone
     assert not changed
     assert all("broker" in name for name in added), added
@@ -103,9 +92,9 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     }
     before = versions(kubeconfig)
     operator.deploy()
-    _, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
+    _, changed, gone = touched(before, versions(kubeconfig))
     assert not gone
-    assert without_fingerprints(changed, "supplychain-bes") <= {"ConfigMap supplychain-bes/besu-peers"}
+    assert changed <= {"ConfigMap supplychain-bes/besu-peers"}
     assert validators(kubeconfig) == 5
     assert operator.diff() == {}
 
@@ -117,7 +106,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert {d["path"] for d in diff["east/supplychain-bes/validator-1"]["differences"]} == {"image.besu.tag"}
     before = versions(kubeconfig)
     assert set(applied(operator.deploy()).values()) == {"upgrade"}
-    _, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
+    _, changed, gone = touched(before, versions(kubeconfig))
     assert not [
         name for name in (*changed, *gone) if name.startswith(("ConfigMap supplychain-bes/besu-genesis", "Pers"))
     ]
@@ -146,7 +135,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     before = versions(kubeconfig)
     events = operator.deploy("--allow-destructive", "broker")
     assert applied(events)["member-broker-1"] == "uninstall"
-    added, changed, gone = touched(without_policies(before), without_policies(versions(kubeconfig)))
+    added, changed, gone = touched(before, versions(kubeconfig))
     assert not added
     assert not changed
     assert all("broker" in name for name in gone), gone
@@ -167,7 +156,7 @@ def test_a_quorum_network_gets_a_validator(bevel: Run, kubeconfig: str, tmp_path
     assert events == {"validator-4": "install", "propose-validator-4": "install", "emissary-ingress": "upgrade"}
     _, changed, gone = touched(before, versions(kubeconfig))
     assert not gone
-    assert without_fingerprints(changed, "supplychain-quo") <= {"ConfigMap supplychain-quo/quorum-peers"}
+    assert changed <= {"ConfigMap supplychain-quo/quorum-peers"}
     assert validators(kubeconfig, "validator-0", "istanbul_getValidators") == 5
     assert operator.diff() == {}
     assert operator("destroy", "--yes", "--purge-data").returncode == 0
@@ -183,7 +172,7 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     before = versions(kubeconfig)
     assert applied(operator.deploy()) == {"peer1": "install", "peer1-allchannel": "install"}
     added, changed, gone = touched(before, versions(kubeconfig))
-    assert (without_fingerprints(changed, "carrier-net"), gone) == ({"Secret carrier-net/fabric-passwords"}, set())
+    assert (changed, gone) == ({"Secret carrier-net/fabric-passwords"}, set())
     assert not [name for name in added if "anchorpeer" in name]
     assert operator.diff() == {}
 
@@ -214,7 +203,7 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     before = versions(kubeconfig)
     events = operator.deploy()
     installed = [event["release"] for event in events if event["type"] == "release-applied"]
-    newcomer = {"broker-ca", "peer0", "definition", "peer0-allchannel", "peer0-second"}
+    newcomer = {"ledger-policies", "broker-ca", "peer0", "definition", "peer0-allchannel", "peer0-second"}
     assert set(installed) == {*newcomer, "allchannel-update-1", "second-update-1"}
     assert installed.count("allchannel-update-1") == 2  # supplychain and carrier are two of two
     added, changed, gone = touched(before, versions(kubeconfig))
