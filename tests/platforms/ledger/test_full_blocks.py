@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import shutil
 from collections.abc import AsyncIterator
-from contextlib import aclosing
+from contextlib import aclosing, asynccontextmanager
 from types import SimpleNamespace
 from typing import Any
 
@@ -32,7 +32,7 @@ class Besu(Shell):
 
     def __init__(self) -> None:
         self.size, self.batch_limit, self.port, self.has_gateway = 1, 1024, 0, True
-        self.refused_method = ""
+        self.refused_method, self.block = "", BLOCK
 
     def answer(self, call: dict[str, Any]) -> dict[str, Any]:
         method, parameters, result = call["method"], call["params"], None
@@ -45,7 +45,7 @@ class Besu(Shell):
         elif method == "eth_getBlockByNumber" and int(parameters[0], 16) <= HEIGHT:
             hashes = [f"0x{index:064x}" for index in range(self.size)]
             complete = [{**BLOCK["transactions"][0], "hash": name, "input": "0x" + "00" * 200} for name in hashes]
-            result = {**BLOCK, "number": parameters[0], "transactions": complete if parameters[1] else hashes}
+            result = {**self.block, "number": parameters[0], "transactions": complete if parameters[1] else hashes}
         return {"jsonrpc": "2.0", "id": call["id"], "result": result}
 
     async def handle(self, request: web.BaseRequest) -> web.Response:
@@ -75,6 +75,12 @@ class Besu(Shell):
 
 @pytest.fixture
 async def besu() -> AsyncIterator[Besu]:
+    async with serve_node() as node:
+        yield node
+
+
+@asynccontextmanager
+async def serve_node() -> AsyncIterator[Besu]:
     node = Besu()
     runner = web.ServerRunner(web.Server(node.handle))
     await runner.setup()
@@ -141,3 +147,18 @@ async def test_problem_ends_when_the_node_sends_the_block(besu: Besu) -> None:
             if len(seen) == 5:
                 break
     assert seen == ["ok", "problem", "block 0", "block 1", "ok"]
+
+
+@pytest.mark.parametrize(("block_hash", "forks"), [(BLOCK["hash"], 0), ("0x" + "7" * 64, 1)])
+async def test_a_node_with_another_chain_has_a_problem(besu: Besu, block_hash: str, forks: int) -> None:
+    async with serve_node() as member:
+        member.block = {**BLOCK, "hash": block_hash}
+        nodes = [*await besu.nodes("json-rpc"), *await member.nodes("json-rpc")]
+        nodes[1].endpoint.id = nodes[1].endpoint.release = "member-1"
+
+        async def list_nodes(probe: str) -> list[LedgerNode]:
+            return nodes
+
+        access: Any = SimpleNamespace(nodes=list_nodes, clusters={})
+        entries = [entry async for entry in ledger_reader.follow(NETWORK, access, LedgerQuery(follow=False))]
+    assert sum(bool(entry.problem) for entry in entries if isinstance(entry, NodeHeight)) == forks

@@ -63,6 +63,7 @@ async def follow(
             if height.height is not None:
                 answering.append((node, height))
     for node, height in sorted(answering, key=lambda answer: -(answer[1].height or 0)):
+        await cursor.compare_chain(node, height)
         async with aclosing(cursor.advance(node, height)) as blocks:
             async for block in blocks:
                 yield block
@@ -85,6 +86,7 @@ async def follow(
         async for node, height in answers:
             if height.height is not None and heights[node.endpoint.id].height is None:
                 await chain.identify(node)  # the node has just started
+                await cursor.compare_chain(node, height)
             if (reported := cursor.add_problem(node, height)) != heights[node.endpoint.id]:
                 heights[node.endpoint.id] = reported
                 yield reported
@@ -104,10 +106,28 @@ class _Cursor:
         #: None until a node has answered
         self._next: int | None = None
         self._problems: dict[str, str] = {}
+        #: the node that had most blocks at the start, and the problem of each node with another chain than it
+        self._reference: LedgerNode | None = None
+        self._forks: dict[str, str] = {}
+
+    async def compare_chain(self, node: LedgerNode, height: NodeHeight) -> None:
+        """Note whether the newest block of a node differs from that of the first compared node. Such a node is not behind."""
+        self._forks.pop(node.endpoint.id, None)
+        self._reference = self._reference or node
+        if node is self._reference or not height.height:
+            return
+        request = [("eth_getBlockByNumber", [hex(height.height), False])]
+        with suppress(ProbeError), _parsing(node):
+            (own,), (other,) = await request_batch(node, request), await request_batch(self._reference, request)
+            if own and other and own["hash"] != other["hash"]:
+                self._forks[node.endpoint.id] = (
+                    f"it has another chain than {self._reference.endpoint.release}: block {height.height} differs; "
+                    "run `bevel-tui check` before you restart a node"
+                )
 
     async def advance(self, node: LedgerNode, height: NodeHeight) -> AsyncGenerator[LedgerBlock]:
         """Yield the next blocks up to the height of a node. After an error, the next call goes on with the same block."""
-        if height.height is None:
+        if height.height is None or node.endpoint.id in self._forks:
             return
         try:
             if self._next is None:
@@ -124,7 +144,8 @@ class _Cursor:
 
     def add_problem(self, node: LedgerNode, height: NodeHeight) -> NodeHeight:
         """The height of a node with the reason why the node has not sent the next block."""
-        return replace(height, problem=height.problem or self._problems.get(node.endpoint.id, ""))
+        problem = self._forks.get(node.endpoint.id) or self._problems.get(node.endpoint.id, "")
+        return replace(height, problem=height.problem or problem)
 
 
 async def read(
