@@ -31,7 +31,7 @@ class GuardedDriver:
 def require_permits(operation: Operation) -> None:
     """Raises BevelError(DESTRUCTIVE) unless the permit in use allows all that an operation may do."""
     subject, place = f"release {operation.release}", (operation.context, operation.namespace)
-    if operation.verb in {"install", "upgrade"}:
+    if operation.verb in {"install", "upgrade", "rollback"}:
         require_permit("create", subject, *place)
     if operation.verb == "uninstall":
         require_permit("uninstall", subject, *place)

@@ -9,6 +9,7 @@ from typing import Any, Literal
 
 from bevel_tui.kube.client import KubeClient, ref_of
 from bevel_tui.kube.permit import require_permit
+from bevel_tui.records.network_record import FOUNDING_SUFFIX
 from bevel_tui.records.objects import Object, get_spec
 from bevel_tui.records.steps import ObjectRef
 
@@ -25,7 +26,7 @@ class GuardedClient(KubeClient):
     async def create(self, obj: Object) -> dict[str, Any]:
         """Create an object. A key or a genesis needs a permit."""
         ref = ref_of(obj)
-        if _may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN and ref.name != _ACCOUNT:
+        if may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN and ref.name != _ACCOUNT:
             require_permit("create", f"{ref.kind} {ref.name}", self.context, ref.namespace)
         return await super().create(obj)
 
@@ -38,14 +39,21 @@ class GuardedClient(KubeClient):
     ) -> bool:
         """Delete an object. A key, a genesis, a volume, a namespace, a definition or an address needs a permit."""
         has_address = ref.kind == "Service" and get_spec(await self.get(ref) or {}).get("type") == "LoadBalancer"
-        is_founding_record = ref.kind == "ConfigMap" and ref.name.endswith(".founding")
-        if ref.kind in _CONTAINERS or _may_identify_ledger(ref) or has_address or is_founding_record:
+        is_founding_record = ref.kind == "ConfigMap" and ref.name.endswith(FOUNDING_SUFFIX)
+        if ref.kind in _CONTAINERS or may_identify_ledger(ref) or has_address or is_founding_record:
             namespace = ref.name if ref.kind == "Namespace" else ref.namespace
             require_permit("delete", f"{ref.kind} {ref.name}", self.context, namespace)
         return await super().delete(ref, propagation=propagation, uid=uid)
 
 
-def _may_identify_ledger(ref: ObjectRef) -> bool:
+def is_irreplaceable(obj: Object) -> bool:
+    """Whether an object that a chart renders holds data, a genesis or an address."""
+    if obj["kind"] == "Service":
+        return get_spec(obj).get("type") == "LoadBalancer"
+    return obj["kind"] in _CONTAINERS or (obj["kind"] == "ConfigMap" and may_identify_ledger(ref_of(obj)))
+
+
+def may_identify_ledger(ref: ObjectRef) -> bool:
     """Whether an object may hold a key or a genesis."""
     if ref.kind == "Secret":
         return not ref.name.startswith(_HELM_RECORD)

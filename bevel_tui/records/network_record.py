@@ -12,6 +12,7 @@ import os
 HOME = os.environ.get("BEVEL_TUI_NAMESPACE") or "bevel-tui"
 #: prefix of the labels that name the organizations with keys, on the record that `destroy` keeps
 CREATED = "created.bevel-tui.dev/"
+FOUNDING_SUFFIX = ".founding"
 
 
 def inventory_name(network: str) -> str:
@@ -21,4 +22,4 @@ def inventory_name(network: str) -> str:
 
 def founding_name(network: str) -> str:
     """The ConfigMap with the permanent facts of the ledger. `destroy` keeps it without --purge-data."""
-    return f"{inventory_name(network)}.founding"
+    return inventory_name(network) + FOUNDING_SUFFIX

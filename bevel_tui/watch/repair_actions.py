@@ -279,32 +279,41 @@ async def _roll_back(client: KubeClient, action: Action, kubeconfig: str | None)
     """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
     from bevel_tui.clusters.read_revisions import release_records
     from bevel_tui.deploy.compare.changed_workloads import take_back_revision
+    from bevel_tui.deploy.decide.loss_gate import issue_permit
     from bevel_tui.deploy.install.immutable_fields import installed_objects
+    from bevel_tui.deploy.losses.irreversible_changes import describe_helm_rollback
     from bevel_tui.helm.choose_driver import choose
     from bevel_tui.helm.driver import Operation
+    from bevel_tui.helm.guarded_driver import GuardedDriver
 
     namespace = str(action.namespace)
     records = (await release_records(client, namespace)).get(action.name, ())
     target = next((record for record in records if record.revision == action.revision), None)
     if target is None:
         return ActionDone(ok=False, message=f"Revision {action.revision} of release {action.name} no longer exists.")
+    earlier = await installed_objects(client, namespace, target.secret)
+    present = await installed_objects(client, namespace, records[-1].secret)
     try:
-        await take_back_revision(client, namespace, await installed_objects(client, namespace, target.secret))
+        permit = issue_permit([describe_helm_rollback(action.name, present, earlier)])
+    except BevelError as error:
+        return ActionDone(ok=False, message=" ".join((error.message, *error.details, error.remedy)))
+    try:
+        await take_back_revision(client, namespace, earlier)
     except BevelError as error:
         return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
-    driver = await choose()
+    driver = GuardedDriver(await choose())
 
     async def apply(revision: int) -> Outcome:
-        return await driver.run(
-            Operation(
-                verb="rollback",
-                release=action.name,
-                namespace=namespace,
-                kubeconfig=Path(kubeconfig) if kubeconfig else None,
-                context=action.context,
-                revision=revision,
-            )
+        operation = Operation(
+            verb="rollback",
+            release=action.name,
+            namespace=namespace,
+            kubeconfig=Path(kubeconfig) if kubeconfig else None,
+            context=action.context,
+            revision=revision,
         )
+        with permit.use(action.name, action.context, namespace):
+            return await driver.run(operation)
 
     outcome = await apply(target.revision)
     if outcome.ok:

@@ -9,6 +9,8 @@ import pytest
 
 import bevel_tui
 from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.deploy.decide.loss_gate import issue_permit
+from bevel_tui.deploy.losses.irreversible_changes import describe_helm_rollback
 from bevel_tui.helm.driver import Operation
 from bevel_tui.helm.guarded_driver import require_permits
 from bevel_tui.kube.client import ref_of
@@ -48,7 +50,9 @@ async def test_keys_need_a_permit_for_their_place(tmp_path: Path) -> None:
             await client.close()
 
 
-@pytest.mark.parametrize(("verb", "keep_hooks"), [("install", True), ("uninstall", True), ("uninstall", False)])
+@pytest.mark.parametrize(
+    ("verb", "keep_hooks"), [("install", True), ("rollback", True), ("uninstall", True), ("uninstall", False)]
+)
 def test_only_a_removal_without_hooks_keeps_the_data(verb, keep_hooks: bool) -> None:
     operation = Operation(verb=verb, release="r", namespace="n", kubeconfig=None, context="c", keep_hooks=keep_hooks)
     with pytest.raises(BevelError):
@@ -61,6 +65,17 @@ def test_only_a_removal_without_hooks_keeps_the_data(verb, keep_hooks: bool) -> 
                 require_permits(operation)
         else:
             require_permits(operation)
+
+
+def test_a_rollback_keeps_volumes_addresses_and_genesis() -> None:
+    genesis = {**make("ConfigMap", "besu-genesis"), "data": {"genesis.json": "1"}}
+    address = {**make("Service", "gateway"), "spec": {"type": "LoadBalancer"}}
+    needed = [make("PersistentVolumeClaim", "data"), address, genesis]
+    present = [*needed, make("Service", "node"), make("ConfigMap", "settings")]
+    assert issue_permit([describe_helm_rollback("r", present, needed)]).allows("create", "r")
+    for earlier in (needed[1:], needed[::2], needed[:2], [*needed[:2], {**genesis, "data": {"genesis.json": "2"}}]):
+        with pytest.raises(BevelError):
+            issue_permit([describe_helm_rollback("r", present, earlier)])
 
 
 def test_only_the_gate_issues_permits() -> None:

@@ -19,7 +19,8 @@ StateKind = Literal[
 ]
 Kind = (
     StateKind
-    | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "import-bundle", "restore"]
+    | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
+    | Literal["import-bundle", "restore"]
 )
 
 

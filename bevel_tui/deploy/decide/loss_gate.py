@@ -25,6 +25,7 @@ _NAMED = 20
 _VERBS: Mapping[Kind, Verb] = {
     "use-data": "create",
     "restore": "create",
+    "roll-back": "create",
     "remove-shared": "uninstall",
     "reinstall": "uninstall",
     "delete-data": "delete",
@@ -83,7 +84,7 @@ _NEW_LEDGER = WayOut(
 _GO_ON = WayOut(
     Cost.DATA,
     f"{_NO_BACKUP} --allow-destructive {{secret}} leaves {{release}} unchanged: that node cannot start again, but the other "
-    "nodes keep running.",
+    "nodes keep running. You cannot add nodes that need this key.",
 )
 
 
@@ -328,6 +329,14 @@ TABLE: tuple[Row, ...] = (
         "{subject}",
         (WayOut(Cost.NOTHING, "Change the preset as shown, and run the same command again."),),
         "The deployment would change releases that belong to other programs.",
+    ),
+    Row(
+        "roll-back",
+        lambda change: change.users,
+        "refuse",
+        "It would delete or replace {users}.",
+        (WayOut(Cost.NOTHING, "Change the preset instead, and deploy it."),),
+        "The rollback of {subject} cannot be undone.",
     ),
     Row(
         "import-bundle",

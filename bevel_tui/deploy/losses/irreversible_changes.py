@@ -19,8 +19,10 @@ from bevel_tui.deploy.losses import gateway_users, network_state
 from bevel_tui.deploy.run.network_records import records_id
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError, ref_of
+from bevel_tui.kube.guarded_client import is_irreplaceable
 from bevel_tui.network.model import Organization
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.objects import Object, get_name
 from bevel_tui.records.steps import KeysStep, NamespaceStep, ReleaseStep, Step
 
 
@@ -75,6 +77,19 @@ async def list_for_rollback(run: Run, created: Sequence[Step], inherited: Collec
         *changes,
         _describe_records(name for name in run.clusters if name not in stored or not stored[name].founding),
     ]
+
+
+def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Iterable[Object]) -> IrreversibleChange:
+    """Return Helm's rollback of a release, whose only step is its name. The objects are those of the two revisions."""
+    kept_data = {ref_of(obj): obj.get("data") for obj in earlier if is_irreplaceable(obj)}
+    lost_objects = [
+        f"{obj['kind']} {get_name(obj)}"
+        for obj in present
+        if is_irreplaceable(obj) and (ref_of(obj) not in kept_data or kept_data[ref_of(obj)] != obj.get("data"))
+    ]
+    return IrreversibleChange(
+        kind="roll-back", subject=f"release {release}", steps=(release,), users=tuple(lost_objects)
+    )
 
 
 async def _list_removals(
