@@ -177,7 +177,10 @@ LEDGER_KINDS: tuple[CheckKind, ...] = (
         "What `deploy` would refuse, and where. The check is shown only if it fails.",
         "The namespace or its contents were deleted. Restore the backup, because the ledger does not accept new keys.",
         failures=(
-            Failure("ledger-lost-organization", "The releases and keys, a single key, or the genesis are missing."),
+            Failure(
+                "ledger-lost-organization",
+                "The releases and keys, a key, the genesis or the volumes of the validators are missing.",
+            ),
             Failure("ledger-other-keys", "The keys or volumes belong to another ledger or network."),
             Failure("ledger-other-cluster", "A context leads to another cluster, or a cluster has another name."),
             Failure("ledger-interrupted-backup", "A backup or restore was interrupted."),

@@ -6,7 +6,9 @@ It is read over the connections of the watch. Keys are only hashed; the snapshot
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
+from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.entry_points import run_of
@@ -30,6 +32,8 @@ async def read_verdict(watching: Watched, network: Network, within: float) -> li
         if not run.clusters:
             return []
         async with asyncio.timeout(within):
+            for name, access in run.clusters.items():  # simulated nodes are only found through the sandbox's DNS
+                run.clusters[name] = replace(access, simulation=await simulation_of(access.client))
             await make_final_plan(run)
             results = await check_state(run)
     except (ApiError, BevelError, TimeoutError):  # the diagnosis reports clusters that cannot be used

@@ -125,6 +125,9 @@ async def test_a_single_validator_without_its_volume_is_refused(scene: Scene) ->
     assert (code, events[-1].code) == (2, "destructive-change")
     assert "Validator validator-1 has no volume" in reasons
     assert scene.writes("east") == before
+    snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig)
+    (refusal,) = (result for result in snapshot.checks if result.id == "ledger-organizations")
+    assert refusal.evidence[0].startswith("Validator validator-1 has no volume"), "`status` and `diagnose` say the same"
     assert ended(await scene.deploy(allow_destructive=("genesis",)))[0] == 0
 
 

@@ -16,18 +16,17 @@ import re
 from bevel_tui.clusters.node_roles import find_consensus_container, list_consensus_sets, reports_consensus
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
+from bevel_tui.deploy.losses import lost_volumes
 from bevel_tui.deploy.run.returning_nodes import ForgottenLedgers
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import judge_readiness
-from bevel_tui.records.destructive_change import GENESIS
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.objects import has_ready_condition
 from bevel_tui.records.pod_behaviour import Behaviour
-from bevel_tui.records.shell import kubectl, quoted
+from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: seconds between two looks at a restarted node, and until it must take part again
@@ -45,12 +44,7 @@ async def find(
     """
     if run.history.former_state is None:
         return None
-    former_ids = {step.id for step in run.history.former_steps}
-    nodes = [
-        step
-        for step in ctx.plan.steps
-        if isinstance(step, ReleaseStep) and step.id in former_ids and _is_remembered(step)
-    ]
+    nodes = lost_volumes.list_orderers(run)
     own_nodes = [step for step in nodes if step.managed]
     absent = [step for step in own_nodes if await _is_absent(ctx, step)]
     present = [step for step in own_nodes if step not in absent]
@@ -64,19 +58,10 @@ async def find(
     other_nodes = tuple(step for step in nodes if step not in returning)
     if returning and len(other_nodes) * 2 > len(nodes):
         return ForgottenLedgers(returning, other_nodes, tuple(crashed))
-    if absent:
-        _judge_absent_majority(run, ctx, absent, len(nodes))
+    if absent:  # together with nodes that run without their blocks, they are the majority
+        changes = await lost_volumes.list_lost_majority(run, absent, len(nodes))
+        run.history.verdicts += loss_gate.judge(changes, run.options.allow_destructive)
     return None
-
-
-def _is_remembered(step: ReleaseStep) -> bool:
-    node = find_consensus_container(step.chart)
-    return (
-        node is not None
-        and node.consensus is not None
-        and node.consensus.lost is not None
-        and bool(list_consensus_sets(step))
-    )
 
 
 async def _is_absent(ctx: RunContext, step: ReleaseStep) -> bool:
@@ -104,43 +89,6 @@ async def _has_lost_blocks(ctx: RunContext, step: ReleaseStep) -> bool:
             if any(re.search(node.consensus.lost, line) for line in lines):
                 return True
     return False
-
-
-def _judge_absent_majority(run: Run, ctx: RunContext, absent: list[ReleaseStep], total: int) -> None:
-    """Ask the gate if another organization's nodes have the ledger."""
-    releases = [step for step in ctx.plan.steps if isinstance(step, ReleaseStep)]
-    nodes = {(step.cluster, ref) for step in releases for ref in step.stores_in}
-    homes = {(step.cluster, step.namespace) for step in absent}
-    holders = [
-        step
-        for step in releases
-        if (step.cluster, step.namespace) not in homes
-        and any((step.cluster, item.ref) in nodes for item in step.expects)
-        and (not step.managed or ctx.decisions[step.id].records)
-    ]
-    if not holders:
-        return
-    names = ", ".join(step.release for step in absent)
-    subject = (
-        f"{len(absent)} of {total} nodes that order transactions ({names}) have no volumes, but {holders[0].release} in "
-        f"cluster {holders[0].cluster} has the old ledger."
-    )
-    judge_new_ledger(run, absent[0], subject)  # these nodes cannot take their blocks from the holders
-
-
-def judge_new_ledger(run: Run, step: ReleaseStep, subject: str, holder: str = "") -> None:
-    """Add the verdict on a node that would begin a new ledger. `holder` is a node from which the old one can continue."""
-    change = IrreversibleChange(
-        kind="begin-ledger",
-        subject=subject,
-        cluster=step.cluster,
-        namespace=str(step.namespace),
-        consents=frozenset({GENESIS}),
-        permission=GENESIS,
-        holder=holder,
-        words={"context": quoted(run.clusters[step.cluster].context)},
-    )
-    run.history.verdicts += loss_gate.judge([change], run.options.allow_destructive)
 
 
 async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: ReleaseStep) -> Result | None:

@@ -4,7 +4,7 @@ A cluster with all validators may be lost and restored without its volumes. As s
 blocks from block 0. If they reach the other nodes too late, the new ledger can replace the old one.
 
 So fewer validators start at a time than can make blocks. The next ones start when these have the ledger. If a single
-validator can make blocks, the run stops before its first change.
+validator can make blocks, the gate has refused the run (`lost_volumes`).
 """
 
 from __future__ import annotations
@@ -13,29 +13,21 @@ import asyncio
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.node_roles import list_consensus_sets
-from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
-from bevel_tui.deploy.losses import recover_deleted_secrets
+from bevel_tui.deploy.losses import lost_volumes, recover_deleted_secrets
 from bevel_tui.deploy.losses.derived_objects import create_derived_objects
 from bevel_tui.deploy.probe.check_step import choose_retry_time
 from bevel_tui.deploy.run.returning_nodes import ReturningValidators
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
-from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.adoption_records import Place
-from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.destructive_change import GENESIS
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.shell import kubectl
-from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 
 #: seconds between two requests for the newest blocks
 _AGAIN = 2.0
@@ -48,10 +40,7 @@ _UNKNOWN = (
 
 
 async def find(run: Run, ctx: RunContext) -> ReturningValidators | None:
-    """Find the validators that would begin a new ledger although other nodes have the old one.
-
-    If each of them would do so alone, the run gets a verdict. Raises ApiError.
-    """
+    """Find the validators that would begin a new ledger although other nodes have the old one. Raises ApiError."""
     _accept_lost_keys(ctx)
     lost = await rerun_jobs_after_volume_loss.find(ctx)
     forgotten = await reset_raft_leader.find(run, ctx, lost.emptied)
@@ -61,29 +50,22 @@ async def find(run: Run, ctx: RunContext) -> ReturningValidators | None:
     if majority is None or run.history.former_state is None or GENESIS in run.options.allow_destructive:
         return None
     enough = majority(run.history.former_state.applied)
-    nodes = [step for step in ctx.plan.steps if isinstance(step, ReleaseStep) and _transaction_endpoints(ctx, step)]
-    validator_ids = _founder_validators(run.history.former_state.applied)
+    nodes = lost_volumes.list_reachable_nodes(ctx.network, ctx.plan.steps)
+    validator_ids = lost_volumes.list_founder_validators(run.history.former_state.applied)
     validators = [step for step in nodes if step.id in validator_ids and step.managed]
     absent = [step for step in validators if _will_install(ctx, step)]
     other_nodes = [
         step for step in nodes if step not in absent and (not step.managed or ctx.decisions[step.id].records)
     ]
-    if not absent or not other_nodes or not await _has_same_genesis(ctx, absent[0], other_nodes):
+    if not absent or not other_nodes or not await lost_volumes.has_same_genesis(run, absent[0], other_nodes):
         return None
-    newest = await newest_blocks(ctx, other_nodes)
+    newest = await _read_newest_blocks(ctx, other_nodes)
     if not newest and len(absent) >= enough and any(step.cluster != absent[0].cluster for step in other_nodes):
         ctx.emit(Notice(level="warning", text=_UNKNOWN))
     height = max(newest.values(), default=0)
     holders = tuple(step for step in other_nodes if newest.get(step.id, 0) >= max(height - _LAG, 1))
     without_ledger = [step for step in validators if step not in absent and step not in holders]
-    if not holders or len(without_ledger) + len(absent) < enough:
-        return None
-    if enough == 1:
-        holder = f"{holders[0].release} in cluster {holders[0].cluster}"
-        for step in absent:
-            if not await claims_of(ctx.access(step).client, step):
-                subject = f"Validator {step.release} has no volume, but {holder} has the ledger up to block {height}."
-                reset_raft_leader.judge_new_ledger(run, step, subject, holder)
+    if not holders or len(without_ledger) + len(absent) < enough or enough == 1:
         return None
     order, size = [*without_ledger, *absent], enough - 1
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
@@ -123,7 +105,7 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     began = loop.time()
     reported_blocks: dict[str, int] | None = None
     while True:
-        newest = await newest_blocks(ctx, earlier)
+        newest = await _read_newest_blocks(ctx, earlier)
         late = [validator for validator in earlier if newest.get(validator.id, -1) < height]
         if not late:
             return None
@@ -164,66 +146,10 @@ def _no_blocks_result(ctx: RunContext, returning: ReturningValidators, late: lis
     )
 
 
-async def newest_blocks(ctx: RunContext, steps: Iterable[ReleaseStep]) -> dict[str, int]:
-    """The newest block of each node that answers from this machine, by step."""
-    by_cluster: dict[str, dict[str, str]] = {}
-    endpoints = []
-    for step in steps:
-        for endpoint in _transaction_endpoints(ctx, step):
-            by_cluster.setdefault(step.cluster, {})[endpoint.url] = step.id
-            endpoints.append(endpoint)
-    blocks_by_step: dict[str, int] = {}
-
-    async def ask(check: CheckStep, near: Access) -> None:
-        steps_by_url = by_cluster[check.cluster]
-        narrowed_check = replace(
-            check, endpoints=tuple(endpoint for endpoint in endpoints if endpoint.cluster == check.cluster)
-        )
-        async for result in ctx.tools.reach.elsewhere(near, narrowed_check):
-            if result.id == "protocol" and result.target in steps_by_url and "block" in result.facts:
-                blocks_by_step[steps_by_url[result.target]] = int(result.facts["block"])
-
-    near = next(iter(ctx.clusters.values()))
-    checks = [step for step in ctx.plan.steps if isinstance(step, CheckStep) and step.cluster in by_cluster]
-    await gather_all(ask(check, ctx.clusters.get(check.cluster, near)) for check in checks)
-    return blocks_by_step
-
-
-def _transaction_endpoints(ctx: RunContext, step: ReleaseStep) -> list[Endpoint]:
-    probe = platform(ctx.network.platform.type).checks().transaction_probe
-    return [endpoint for endpoint in step.endpoints if endpoint.probe == probe and endpoint.exposed]
-
-
-def _founder_validators(network: Network) -> set[str]:
-    first = founder(network)
-    return {
-        release_id(first.cluster, namespace_of(network, first), release.name)
-        for release in releases(network, first)
-        if release.role == "validator"
-    }
+async def _read_newest_blocks(ctx: RunContext, nodes: Iterable[ReleaseStep]) -> dict[str, int]:
+    return await lost_volumes.read_newest_blocks(ctx.tools.reach, ctx.network, ctx.plan.steps, ctx.clusters, nodes)
 
 
 def _will_install(ctx: RunContext, step: ReleaseStep) -> bool:
     repair = ctx.decisions[step.id].repair
     return repair is not None and repair.verb == "install"
-
-
-async def _has_same_genesis(ctx: RunContext, validator: ReleaseStep, other_nodes: Iterable[ReleaseStep]) -> bool:
-    """Whether the validator's namespace has the genesis of the other nodes. If theirs cannot be read, it counts as the
-    same."""
-    adoption = platform(ctx.network.platform.type).adoption()
-    if adoption is None:
-        return False
-
-    async def shared(cluster: str, namespace: str) -> frozenset[str]:
-        results = await ctx.clusters[cluster].client.list("v1", "ConfigMap", namespace)
-        maps = {str(config_map["metadata"]["name"]): config_map.get("data") or {} for config_map in results}
-        return adoption.shared(Place(cluster=cluster, namespace=namespace, releases=(), config_maps=maps))
-
-    own_genesis = await shared(validator.cluster, str(validator.namespace))
-    places = {
-        (step.cluster, str(step.namespace)) for step in other_nodes if step.managed and step.cluster in ctx.clusters
-    }
-    results = await asyncio.gather(*(shared(*place) for place in places), return_exceptions=True)
-    readable_genesis = [genesis for genesis in results if isinstance(genesis, frozenset)]
-    return bool(own_genesis) and (not readable_genesis or any(own_genesis & genesis for genesis in readable_genesis))

@@ -19,6 +19,7 @@ from bevel_tui.clusters.volume_claims import claims_of, has_existing_data
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.destructive_changes import begins_new_ledger
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
+from bevel_tui.deploy.losses import lost_volumes
 from bevel_tui.deploy.losses.lost_organization_keys import has_keys
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError, ref_of
@@ -50,7 +51,10 @@ async def list_changes(run: Run) -> list[IrreversibleChange]:
         changes = [replace(each, consents=each.consents | {GENESIS}) if each.permission else each for each in changes]
     try:
         uses = await gather_all(_list_uses(run, organization) for organization in list_own_organizations(run))
-        return [*changes, *await _list_refused_genesis(run), *(change for own_uses in uses for change in own_uses)]
+        changes += [*await _list_refused_genesis(run), *(change for own_uses in uses for change in own_uses)]
+        if loss_gate.judge(changes, run.options.allow_destructive):  # a restore may also bring the volumes back
+            return changes
+        return changes + await lost_volumes.list_new_ledgers(run)
     except ApiError as error:
         raise cluster_error(None, error) from None
 
