@@ -31,8 +31,13 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
 
 
 def _deploy_command(finding: Finding, snapshot: Snapshot) -> str | None:
-    """The deployment that restores the objects of the network, as a rollback by Helm would. None outside a network."""
+    """The deployment that restores the objects of the network, as a rollback by Helm would.
+
+    None outside a network, and among adopted releases, which a deployment does not repair.
+    """
     cluster = snapshot.cluster(finding.cluster)
+    if cluster is not None and any(r.namespace == finding.namespace and r.network is None for r in cluster.releases):
+        return None
     for network in snapshot.networks:
         if cluster is not None and finding.namespace in network.namespaces.get(finding.cluster, ()):
             command = bevel_tui_command(network.name, "deploy ").replace("CONTEXT", cluster.context or cluster.cluster)

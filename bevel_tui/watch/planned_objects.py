@@ -131,7 +131,9 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> PlannedStep | N
     cluster, release = step.cluster, None
     if isinstance(step, ReleaseStep):
         release = step.release
-        renders = tuple(_make_key(item.ref) for item in step.expects)
+        # only the values of an adopted release say whether it has a class of its own
+        refs = (item.ref for item in step.expects if step.decided is None or item.ref.kind != "StorageClass")
+        renders = tuple(map(_make_key, refs))
         produces = tuple(_make_key(produced.ref) for produced in step.produces)
         produces += tuple(passwords[need] for need in step.needs if need in passwords)
     elif isinstance(step, SecretStep | KeysStep):

@@ -12,6 +12,7 @@ from tests.sequences.shell import Result
 
 #: deployments after which somebody who follows all advice must have a network again
 ROUNDS = 5
+_NEW_LEDGER = "--allow-destructive genesis"
 #: lines with advice, as `deploy`, `check`, `diagnose` and errors print them
 _ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$) (.*)$", re.MULTILINE)
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
@@ -35,6 +36,7 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         judge.check_foreign()
         judge.check_ledger()
         if result.code == 0:
+            await _repair_adopted_releases(operator, judge)
             return not goes_on_without
         diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET}")
         if diagnosis.code == 0 and operator.preset == operator.deployed:
@@ -48,7 +50,8 @@ async def recover(operator: Operator, judge: Judge) -> bool:
             await operator.restore()
             restored = True
             continue
-        if "Restore the previous values" in advice and operator.deployed not in (None, operator.preset):
+        is_impossible = "Restore the previous values" in advice or "export the preset again" in advice
+        if is_impossible and operator.deployed not in (None, operator.preset):
             operator.write_preset(operator.deployed or {}, "the former values again")
             continue
         if (unnamed := re.search(r"Set a different `subject` for (\w+)", advice)) and (
@@ -64,8 +67,10 @@ async def recover(operator: Operator, judge: Judge) -> bool:
             organization["name"] = f"{listed[1]}2"
             operator.write_preset(document, f"another name for {listed[1]}")
             continue
-        accepted = _accept_loss(advice, has_backup=bool(operator.backups) and not restored)
+        tried, accepted = accepted, _accept_loss(advice, has_backup=bool(operator.backups) and not restored)
         goes_on_without = "that node cannot start again" in advice
+        if goes_on_without and accepted == tried and _NEW_LEDGER in advice:  # the preset adds a node that needs the key
+            accepted, goes_on_without = (_NEW_LEDGER,), False
         if accepted or await _readmit(operator, judge, advice):
             continue
         commands = list(dict.fromkeys([*remedies(result), *remedies(diagnosis)]))
@@ -83,15 +88,27 @@ async def recover(operator: Operator, judge: Judge) -> bool:
     raise ViolationError("every state can be left", f"{ROUNDS} deployments and their remedies did not help")
 
 
+async def _repair_adopted_releases(operator: Operator, judge: Judge) -> None:
+    """Follow the remedies of `diagnose` that let Helm repair a release. A deployment leaves adopted releases as they are."""
+    if all(organization.state == "new" for organization in operator.network.organizations):
+        return
+    diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET}")
+    rollbacks = [command for command in dict.fromkeys(remedies(diagnosis)) if " rollback " in command]
+    for command in rollbacks:
+        await _follow(operator, judge, command)
+    if rollbacks:
+        await operator.wait(120)
+
+
 def _accept_loss(advice: str, *, has_backup: bool) -> tuple[str, ...]:
     """The options with which a deployment goes on without what is lost. Raises ViolationError if a backup was not tried."""
     options = tuple(dict.fromkeys(re.findall(r"--allow-destructive [\w./-]*\w", advice)))
     if not options and "section Lost volumes" in advice:  # the last resort of that section
-        options = ("--allow-destructive genesis",)
+        options = (_NEW_LEDGER,)
     if options and has_backup:
         raise ViolationError("no advice leads to a loss", ", ".join(options))
     if len(options) > 1:  # a new ledger is the last way
-        options = tuple(option for option in options if option != "--allow-destructive genesis")
+        options = tuple(option for option in options if option != _NEW_LEDGER)
     return (*options, *dict.fromkeys(re.findall(r"--forget-cluster \w+", advice)))
 
 
@@ -127,6 +144,9 @@ async def _follow(operator: Operator, judge: Judge, command: str) -> None:
         judge.begin()
     if command.startswith("bevel-tui deploy"):
         return  # follows anyway
-    result = await operator.run(command)
-    if result.code and not command.startswith("bevel-tui"):
-        raise ViolationError("a remedy can be run as it stands", str(result))
+    for part in command.split(" && "):
+        for alternative in part.split(" || "):
+            if not (result := await operator.run(alternative.strip("()"))).code:
+                break
+        if result.code and not part.startswith("bevel-tui"):
+            raise ViolationError("a remedy can be run as it stands", str(result))

@@ -14,6 +14,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 #: sequences that found faults, or that must work in any case: platform, clusters, steps
 SEQUENCES = [
+    ("besu", 1, "adopt/43,delete-object/57"),
     ("besu", 1, "destroy/1"),
     ("besu", 1, "kill-change/3"),
     ("besu", 1, "scale-to-zero/53"),

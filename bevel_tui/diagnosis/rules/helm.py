@@ -274,14 +274,15 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
         if at_work(snapshot, network.name):
             continue
         for cluster in snapshot.clusters:
-            installed_releases = {(r.namespace, r.name) for r in cluster.releases if r.status == "deployed"}
+            installed_releases = {(r.namespace, r.name): r for r in cluster.releases if r.status == "deployed"}
             used_namespaces = {namespace for namespace, _ in installed_releases}
             for step in network.steps:
                 if step.cluster != cluster.cluster or not step.managed:
                     continue
                 if step.kind == "secret" and step.namespace in used_namespaces:
                     yield from _report_deleted_secret(network.name, cluster, step)
-                if (step.namespace, step.release) not in installed_releases:
+                release = installed_releases.get((str(step.namespace), str(step.release)))
+                if release is None:
                     continue
                 deleted_objects = [
                     key.split("/", 2) for key in step.renders if _is_missing(cluster, *key.split("/", 2))
@@ -290,6 +291,9 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
                     continue
                 kind, object_namespace, object_name = deleted_objects[0]
                 other_objects = [f"{kind} {object_name}" for kind, _, object_name in deleted_objects[1:]]
+                remedy, command = "Deploy again to recreate the deleted objects.", bevel_tui_command(network.name)
+                if release.network is None:  # a deployment does not repair what another program installed
+                    remedy, command = advise_rollback(release.name, release.namespace, release.revision)
                 yield make_finding(
                     "HELM-GONE",
                     cluster,
@@ -297,9 +301,9 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
                     object_name,
                     f"{kind} {object_name} is missing, although release {step.release}, which created it, is installed."
                     + (f" {len(other_objects)} more of its objects are missing." if other_objects else ""),
-                    "Deploy again to recreate the deleted objects.",
+                    remedy,
                     where=object_namespace or None,
-                    command=bevel_tui_command(network.name),
+                    command=command,
                     evidence=(", ".join(other_objects[:8]) + (" ..." if len(other_objects) > 8 else ""),),
                 )
 
