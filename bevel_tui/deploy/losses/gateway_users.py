@@ -58,7 +58,7 @@ async def list_gateway_removals(
                 kind="remove-shared",
                 subject=f"the gateway in cluster {cluster}",
                 steps=tuple(step.id for step in leaving if step.namespace in namespaces),
-                users=await _list_foreign_routes(client, releases, own_steps, emptied),
+                users=await list_foreign_routes(client, releases, own_steps, emptied),
                 is_in_ledger=bool(network),
                 words={"network": network},
             )
@@ -69,7 +69,7 @@ async def list_gateway_removals(
 async def describe_reinstallation(client: Cluster, step: ReleaseStep, steps: Sequence[Step]) -> IrreversibleChange:
     """Return the end of a release's interrupted removal. Only the objects of its definitions do not return. Raises ApiError."""
     has_definitions = any(item.ref.kind == _DEFINITION for item in step.expects)
-    users = await _list_foreign_routes(client, [step], steps, ()) if has_definitions else ()
+    users = await list_foreign_routes(client, [step], steps, ()) if has_definitions else ()
     return IrreversibleChange(kind="reinstall", subject=f"release {step.release}", steps=(step.id,), users=users)
 
 
@@ -96,7 +96,7 @@ def _has_address_in_ledger(network: Network, steps: Sequence[Step]) -> bool:
     return False
 
 
-async def _list_foreign_routes(
+async def list_foreign_routes(
     client: Cluster, gateway: Sequence[ReleaseStep], steps: Sequence[Step], emptied: Collection[str | None]
 ) -> tuple[str, ...]:
     """Return the objects of others that the gateway's releases define or serve. Kinds that cannot be read count as used.
