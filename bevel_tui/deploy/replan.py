@@ -52,7 +52,10 @@ async def make_final_plan(run: Run) -> None:
     if run.command == "check":
         decide_auto_domains.require_domains(run.network, run.plan)
     run.shared = await find_other_networks(run.plan.network_name, run.clusters, run.planner)
-    if former_state is None and (unrecorded := await lost_organization_keys.find_unrecorded(run)):
+    if former_state is None and (
+        (unrecorded := await lost_organization_keys.find_unrecorded(run))
+        or (stated_network.defaults is None and await lost_organization_keys.has_unrecorded_bevel_defaults(run))
+    ):
         unresolved = stated_network.model_copy(update={"clusters": run.network.clusters})
         run.network = await recorded_state.presume_defaults(unresolved, run.clusters)
         former_state = replace(Past.of(run.network, run.shared.taken()), created=unrecorded)

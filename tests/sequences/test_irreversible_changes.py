@@ -226,3 +226,42 @@ async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Ope
     operator.write_preset(own, "trade")
     await succeed(operator, f"{DESTROY} --purge-data")
     assert "emissary-ingress" not in list_names(operator, "east", "Service")
+
+
+@told("besu", 1)
+async def test_lost_keys_are_noticed_without_releases_or_records(operator: Operator) -> None:
+    whole = copy.deepcopy(operator.preset)
+    whole["organizations"][0]["besu"]["members"] = 1
+    operator.write_preset({**whole, "defaults": 2024}, "as an earlier version deployed it")
+    await succeed(operator)
+    await succeed(operator, "kubectl --context east delete namespace bevel-tui")
+    operator.write_preset(whole, "without defaults")
+    await succeed(operator, f"{DIFF} --exit-code")
+    await succeed(operator)
+
+    await succeed(operator, "helm --kube-context east -n beta-bes uninstall member-beta-1")
+    await succeed(operator, DESTROY)
+    assert "besu-peers" not in list_names(operator, "east", "ConfigMap", "beta-bes"), "it would block the next install"
+    await succeed(operator, "kubectl --context east -n alpha-bes delete secret besu-node-validator-1-keys")
+    await refuse(operator, "Secret besu-node-validator-1-keys is missing")
+    await succeed(operator, "kubectl --context east delete namespace bevel-tui beta-bes")
+    await refuse(operator, "Secret besu-node-validator-1-keys is missing")
+    await refuse(operator, "beta: its releases and keys are missing")
+
+
+@told("besu", 2)
+async def test_a_restored_cluster_keeps_its_name(operator: Operator) -> None:
+    own = {**keep_founder(operator.preset, "trade", "alpha"), "gateway": {"type": "none"}}
+    operator.write_preset({**own, "clusters": [{"name": "east", "context": "east"}]}, "in one cluster")
+    await succeed(operator)
+    await operator.back_up()
+    keys = list(read_data(operator, "east", "alpha-bes").values())
+    await succeed(operator, "kubectl --context east delete namespace alpha-bes bevel-tui")
+    await succeed(operator, f"bevel-tui restore {operator.backups['alpha'][0]} --key key.txt --context west --yes")
+
+    moved = [{**own["organizations"][0], "cluster": "eu"}]
+    operator.write_preset({**own, "clusters": [{"name": "eu", "context": "west"}], "organizations": moved}, "named eu")
+    await refuse(operator, "Name cluster eu east again")
+    operator.write_preset({**own, "clusters": [{"name": "east", "context": "west"}]}, "with the new context")
+    await succeed(operator)
+    assert all(key in keys for key in read_data(operator, "west", "alpha-bes").values())

@@ -60,6 +60,11 @@ def contradicts(recorded: Fingerprint, objects: Iterable[Object]) -> bool:
     return False
 
 
+def list_secrets(fingerprint: Fingerprint) -> set[str]:
+    """Return the names of the Secrets in a fingerprint."""
+    return {entry.split("/")[1] for entry in fingerprint if entry.startswith("Secret/")}
+
+
 def read_recorded(founding: Mapping[str, str]) -> dict[str, Fingerprint]:
     """Return the fingerprints in the data of a founding record, by organization. Earlier versions recorded none."""
     try:

@@ -29,7 +29,7 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.destructive_change import GENESIS
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_name
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 
@@ -67,7 +67,7 @@ async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[Irreversi
         _examine_organization(run, before, organization, steps, is_complete=is_complete) for organization in candidates
     )
     losses = tuple(lost for examination in examinations for lost in examination)
-    if not any(history.founding or history.inventory for history in run.history.config_maps.values()):
+    if not _has_records(run):
         first = founder(run.network).name
         return tuple(
             replace(loss, lacks_records=loss.organization != first, consents=loss.consents | {loss.permission})
@@ -133,6 +133,10 @@ def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
     }
 
 
+def _has_records(run: Run) -> bool:
+    return any(history.founding or history.inventory for history in run.history.config_maps.values())
+
+
 def _are_records_restored(run: Run) -> bool:
     """Whether a backup is the only source of the network's records."""
     present = [history for history in run.history.config_maps.values() if history.inventory]
@@ -181,7 +185,8 @@ async def _examine_organization(
         if release.role in _REPLACEABLE and not record.members_in_genesis
     }
     lost_keys = []
-    for key in await _find_lost_keys(access, namespace, name, steps, record, is_complete=is_complete):
+    known_secrets = None if is_complete else await _recall_secrets(run, organization)
+    for key in await _find_lost_keys(access, namespace, name, steps, record, known_secrets):
         if key.is_installed and await recover_deleted_secrets.find(access, key.secret) is not None:
             continue  # the deployment creates it again
         secret = key.secret.ref.name
@@ -208,6 +213,18 @@ async def _examine_organization(
             )
         )
     return tuple(lost_keys)
+
+
+async def _recall_secrets(run: Run, organization: Organization) -> set[str]:
+    """Return the Secrets of the present plan that an organization's fingerprint proves to have existed. Raises BevelError."""
+    if _has_records(run):
+        known = [recorded_state.recall_fingerprints(run.history.config_maps).get(organization.name, {})]
+    else:
+        known = await _read_claim_marks(run, organization)
+    steps = [step for step in run.plan.steps if step.organization == organization.name]
+    planned = {product.ref.name for step in steps if isinstance(step, ReleaseStep) for product in step.produces}
+    planned |= {step.name for step in steps if isinstance(step, KeysStep)}
+    return planned & {name for fingerprint in known for name in fingerprints.list_secrets(fingerprint)}
 
 
 def _has_same_subject(past: Past, organization: Organization) -> bool:
@@ -259,12 +276,18 @@ class _MissingKey(NamedTuple):
 
 
 async def _find_lost_keys(
-    access: Access, namespace: str, organization: str, steps: Sequence[Step], record: Platform, *, is_complete: bool
+    access: Access,
+    namespace: str,
+    organization: str,
+    steps: Sequence[Step],
+    record: Platform,
+    known_secrets: Collection[str] | None,
 ) -> list[_MissingKey]:
     """Return the first missing Secret of each node that had keys, if it does not follow from others.
 
     An installed release does not create it again, because its Jobs are complete. A release that is gone would create
-    another one. If the last deployment was interrupted, such a release may never have had keys. Raises BevelError.
+    another one. It may never have had keys, unless they are among the `known_secrets`; None means that all nodes had
+    keys. Raises BevelError.
     """
     own_releases = [step for step in steps if isinstance(step, ReleaseStep) and step.organization == organization]
     prepared_keys = {
@@ -280,7 +303,7 @@ async def _find_lost_keys(
         derive = record.derived_secrets or (lambda name, secrets: None)
         for step in reversed(own_releases):  # the genesis also produces keys of nodes, which have their own releases
             is_installed = step.release in records and records[step.release][-1].status == "deployed"
-            if not is_installed and (step.release in records or not is_complete):
+            if not is_installed and step.release in records and known_secrets is None:
                 continue
             products = [
                 product
@@ -291,6 +314,8 @@ async def _find_lost_keys(
                 and (is_installed or product.keep)
             ]
             products += [prepared_keys[need] for need in step.needs if need in prepared_keys]
+            if not is_installed and known_secrets is not None:
+                products = [product for product in products if product.ref.name in known_secrets]
             names = secret_data.keys() | lost_keys.keys()
             missing_products = (product for product in products if product.ref.name not in names)
             missing = next((product for product in missing_products if not derive(product.ref.name, secret_data)), None)
@@ -324,44 +349,70 @@ async def is_deployed(run: Run, steps: Iterable[Step]) -> bool:
 
 
 async def find_unrecorded(run: Run) -> frozenset[str]:
-    """Return the organizations without releases and keys that have volumes, or on which deployed releases of others depend. Raises BevelError.
+    """Return the organizations that may have lost keys, in a network without a past. Raises BevelError.
 
-    For a network without records: they were lost, or the preset has them since the records were lost.
+    Only its data shows that such a network was deployed: volumes with its fingerprint, or releases that need the keys.
+    An absent organization may also be new, but no record says so.
     """
     own = [each for each in run.network.organizations if each.managed and each.cluster in run.clusters]
     presence = await gather_all(
         has_keys(run.clusters[each.cluster], namespace_of(run.network, each), each.name, run.plan.steps) for each in own
     )
-    absent = [each.name for each, is_present in zip(own, presence, strict=True) if not is_present]
-    marked = frozenset([each.name for each in own if each.name in absent and await _has_marked_claims(run, each)])
-    if len(absent) == len(run.network.organizations):  # a new network, unless volumes are left
-        return marked
-    first = founder(run.network).name
-    # volumes only get a fingerprint when a genesis exists
-    if first in absent and any(await gather_all(_has_marked_claims(run, each) for each in own)):
-        marked |= {first}
-    are_needed = await gather_all(_is_needed(run, name) for name in absent)
-    return marked | {name for name, is_needed in zip(absent, are_needed, strict=True) if is_needed}
+    absent = {each.name for each, is_present in zip(own, presence, strict=True) if not is_present}
+    if _has_records(run) and not absent:
+        return frozenset()
+    marked = [each for each in own if await _read_claim_marks(run, each)]
+    if marked and not _has_records(run):
+        return frozenset(absent | {each.name for each in marked if await _lacks_marked_keys(run, each)})
+    lost = absent & {each.name for each in marked}
+    if marked:  # volumes only get a fingerprint when a genesis exists
+        lost |= absent & {founder(run.network).name}
+    if len(absent) < len(run.network.organizations):
+        lost |= {name for name in absent if await _is_needed(run, name)}
+    return frozenset(lost)
 
 
-async def _has_marked_claims(run: Run, organization: Organization) -> bool:
-    """Whether the namespace has volumes that were written with keys of the organization. Raises BevelError."""
+async def has_unrecorded_bevel_defaults(run: Run) -> bool:
+    """Whether only Helm's records show that the network runs, and that it has the defaults of Bevel. Raises BevelError."""
+    if _has_records(run):
+        return False
+    own = [each for each in run.network.organizations if each.managed and each.cluster in run.clusters]
+    try:
+        found = await gather_all(
+            release_records(run.clusters[each.cluster].client, namespace_of(run.network, each)) for each in own
+        )
+    except ApiError as error:
+        if error.status == 403:  # `review_permissions` lists all that is missing
+            return False
+        raise cluster_error(None, error) from None
+    newest = [each[-1] for records in found for each in records.values() if each[-1].network == run.network.name]
+    return bool(newest) and not any(record.has_current_defaults for record in newest)
+
+
+async def _lacks_marked_keys(run: Run, organization: Organization) -> bool:
+    """Whether a Secret is missing with which the organization's volumes were written. Raises BevelError."""
+    client, namespace = run.clusters[organization.cluster].client, namespace_of(run.network, organization)
+    try:
+        secrets = await client.list("v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
+    except ApiError as error:
+        raise cluster_error(client, error) from None
+    return bool(await _recall_secrets(run, organization) - {get_name(secret) for secret in secrets})
+
+
+async def _read_claim_marks(run: Run, organization: Organization) -> list[fingerprints.Fingerprint]:
+    """Return this network's fingerprints on the volumes of an organization. Raises BevelError."""
     client = run.clusters[organization.cluster].client
     try:
         claims = await client.list("v1", "PersistentVolumeClaim", namespace_of(run.network, organization))
-        marked = {
-            ref_of(c) for c in claims if not is_being_deleted(c) and fingerprints.read_mark(c)[0] == run.network.name
-        }
-        for step in run.plan.steps if marked else ():
-            if (
-                isinstance(step, ReleaseStep)
-                and step.organization == organization.name
-                and marked.intersection(await claims_of(client, step))
-            ):
-                return True
+        marks = {ref_of(claim): fingerprints.read_mark(claim) for claim in claims if not is_being_deleted(claim)}
+        own_marks = {ref: keys for ref, (network, keys) in marks.items() if network == run.network.name}
+        own_claims: set[ObjectRef] = set()
+        for step in run.plan.steps if own_marks else ():
+            if isinstance(step, ReleaseStep) and step.organization == organization.name:
+                own_claims.update(await claims_of(client, step))
     except ApiError as error:
         raise cluster_error(client, error) from None
-    return False
+    return [keys for ref, keys in own_marks.items() if ref in own_claims]
 
 
 async def _is_needed(run: Run, organization: str) -> bool:

@@ -31,7 +31,7 @@ from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.deploy.compare.foreign_releases import is_removable
 from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.gitops_releases import ApplyingProgram, applied_by, staying_releases
+from bevel_tui.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
 from bevel_tui.deploy.dns.dns_cleanup import has_dns_records, withdraw_records
 from bevel_tui.deploy.install import aggregated_roles, terminating_crds
 from bevel_tui.deploy.install.api_outage import check_response, describe_error, remedy_for, retry_after_outage
@@ -44,6 +44,7 @@ from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.helm.driver import HelmDriver, Operation, Outcome
 from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.guarded_client import may_identify_ledger
 from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
@@ -332,6 +333,7 @@ class Removal:
             failed = failed or await self._definitions_gone(step, access)
             if failed is not None:
                 return failed
+            await _delete_replaced_config_maps(step, access)
             has_changed = True
         # Completed hooks are not removed with the release. A later installation must not find their old results.
         hooks = [item.ref for item in step.expects if item.hook and item.ref.kind in {"Job", "Pod"}]
@@ -448,6 +450,20 @@ class Removal:
             f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
             "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
         )
+
+
+async def _delete_replaced_config_maps(step: ReleaseStep, access: Access) -> None:
+    """Delete the ConfigMaps of an uninstalled release that Helm has left, because they would block its next installation.
+
+    Hooks of nodes rewrite them with `kubectl replace`, which drops Helm's marks [besu-node/templates/node-hooks-pre-delete.yaml].
+    """
+    if step.origin != "ledger" or step.decided is not None:
+        return
+    for item in step.expects:
+        if item.ref.kind == "ConfigMap" and not item.hook and not may_identify_ledger(item.ref):
+            config_map = await access.client.get(item.ref)
+            if config_map is not None and release_of(config_map) is None:
+                await access.client.delete(item.ref, uid=config_map["metadata"].get("uid"))
 
 
 async def _run_helm(driver: HelmDriver, operation: Operation) -> Outcome:
