@@ -65,6 +65,7 @@ async def try_second_network(operator: Operator, chance: Random) -> bool:
     text = yaml.safe_dump({**operator.preset, "name": "test"})
     if chance.random() < 0.3:
         text = text.replace("alpha", "delta").replace("beta", "kappa").replace("gamma", "sigma")
+        text = text.replace("goods", "wares")  # the sandbox has one channel of each name, for all networks
     Path(_OTHER).write_text(text)
     if chance.random() < 0.6:
         await destroy(operator, chance)
