@@ -14,7 +14,13 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import STOPPED
-from bevel_tui.clusters.node_roles import find_consensus_container, find_endorser, reports_consensus, reports_start
+from bevel_tui.clusters.node_roles import (
+    CLIENT_RETURN,
+    find_consensus_container,
+    find_endorser,
+    reports_consensus,
+    reports_start,
+)
 from bevel_tui.kube.client import ref_of
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.records.errors import BevelError, Code
@@ -28,8 +34,6 @@ _OF_RELEASE = "meta.helm.sh/release-name"
 _GONE, _WORKS = 300.0, 900.0
 #: timeout in seconds until a ready peer reports its start
 _PEER_START = 120.0
-#: seconds for the gateway to find a peer again, and for its clients to finish their transactions at other peers
-CLIENT_RETURN = 5.0
 #: seconds between two reads of a log
 _AGAIN = 1.0
 

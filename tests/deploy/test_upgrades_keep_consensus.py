@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -10,7 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.node_roles import find_consensus_container
+from bevel_tui.clusters.node_roles import CLIENT_RETURN, find_consensus_container
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.load import parse
@@ -48,6 +49,8 @@ class Nodes:
     most: int = 0
     #: names in the order in which they were away first
     order: list[str] = field(default_factory=list)
+    #: when the last of them went away, by `time.monotonic`
+    last_left_at: float = 0.0
 
     async def follow(self, client: KubeClient) -> None:
         async for change, found in client.watch("apps/v1", "StatefulSet"):
@@ -55,6 +58,8 @@ class Nodes:
                 continue
             name, status = (found["metadata"]["namespace"], found["metadata"]["name"]), found.get("status") or {}
             (self.away.discard if status.get("readyReplicas") == 1 else self.away.add)(name)
+            if self.away - self.changed:
+                self.last_left_at = time.monotonic()
             self.order += [name for _, name in self.away - self.changed]
             self.changed |= self.away
             self.most = max(self.most, len(self.away))
@@ -95,10 +100,11 @@ async def test_one_consensus_node_is_replaced_at_a_time(preset: str, tmp_path: P
 
 
 async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch):
-    asked_namespaces = []
+    asked_namespaces, asked_times = [], []
 
     async def starts_late(client, pod, endorser):  # a simulated peer needs no database, so it starts at once
         asked_namespaces.append(pod["metadata"]["namespace"])
+        asked_times.append(time.monotonic())
         return asked_namespaces.count(asked_namespaces[-1]) > 1
 
     monkeypatch.setattr("bevel_tui.deploy.install.node_upgrade_order.reports_start", starts_late)
@@ -119,3 +125,4 @@ async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch
                 watch.cancel()
     assert (len(peers.changed), peers.most) == (2, 1)
     assert asked_namespaces == ["supplychain-net"] * 2 + ["carrier-net"] * 2
+    assert peers.last_left_at - asked_times[1] >= CLIENT_RETURN

@@ -6,7 +6,8 @@ changed at the same time, so that a correction can reach them.
 
 Leaders are changed last, because each restart of a leader stops its channels until the others have elected one. The only
 peers of organizations take turns too, so that at most one organization cannot endorse transactions. A peer's turn
-ends when it has started, which is long after its pod is ready if it must wait for its database.
+ends when it has started, which is long after its pod is ready if it must wait for its database. The next peer
+then waits a few seconds, because a gateway finds a peer later than its log reports the start.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ from itertools import pairwise
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.clusters.node_roles import (
+    CLIENT_RETURN,
     count_led_channels,
     find_consensus_container,
     find_endorser,
@@ -140,6 +142,15 @@ async def _count_led_channels(ctx: RunContext, step: ReleaseStep) -> int:
     return await count_led_channels(ctx.access(step).client, list_consensus_sets(step)[0], node) if node else 0
 
 
+async def wait_for_clients(ctx: RunContext, step: ReleaseStep) -> bool:
+    """Before a running peer is changed, let clients return to the peers that have just restarted. False if the run is stopped."""
+    if step.id in ctx.schedule.in_turn and find_endorser(step.chart):
+        while (seconds := ctx.schedule.next_peer_at - asyncio.get_running_loop().time()) > 0:
+            if await ctx.cancel.pause(seconds):
+                return False
+    return True
+
+
 async def wait_for_consensus(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> Verdict:
     """Wait until the new pods report that they take part in consensus, or those of a peer that they have started. Raises ApiError."""
     node, peer = find_consensus_container(step.chart), find_endorser(step.chart)
@@ -175,6 +186,8 @@ async def wait_for_consensus(ctx: RunContext, step: ReleaseStep, waiting: Releas
         verdict = await waiting.until()
         if not verdict.ready:
             return verdict
+    if peer is not None:
+        ctx.schedule.next_peer_at = loop.time() + CLIENT_RETURN
     return Verdict(ready=True)
 
 

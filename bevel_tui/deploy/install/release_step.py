@@ -16,7 +16,7 @@ from bevel_tui.deploy.decide.release_digests import expected_digest
 from bevel_tui.deploy.decide.repair_table import TABLE, find_situation, hooks_of
 from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
-from bevel_tui.deploy.install.node_upgrade_order import wait_for_consensus
+from bevel_tui.deploy.install.node_upgrade_order import wait_for_clients, wait_for_consensus
 from bevel_tui.deploy.install.release_milestones import ReleaseParts
 from bevel_tui.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.deploy.install.returning_validators import take_ledger
@@ -83,6 +83,8 @@ async def _install(
     """Let Helm install, upgrade or repair the release. Return None if it succeeds, else the result of the step."""
     if not await wait_for_names(ctx, step):
         return Result("cancelled", "stopped while waiting for names to resolve inside the cluster")
+    if not await wait_for_clients(ctx, step):
+        return Result("cancelled", "stopped while clients returned to another peer")
     hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
     ctx.effects.changed.add(step.id)
     await wait_for_deleted_objects(ctx, step, waiting, repaired=decision.action == "repair")

@@ -54,6 +54,8 @@ class Schedule:
     parts: dict[str, set[StepNeed]] = field(default_factory=dict)
     #: nodes that are changed one after the other, and must take part in consensus before the next one
     in_turn: frozenset[str] = frozenset()
+    #: the event loop's time from which the next peer may stop. Written by each peer's step
+    next_peer_at: float = 0.0
     #: validators that wait for the ledger of others before they start
     returning: ReturningValidators | None = None
 
