@@ -18,7 +18,7 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.helm.child_process import die_with_parent, reap
+from bevel_tui.helm.child_process import run_child
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.network.model import Network
@@ -102,10 +102,7 @@ async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> s
         if shutil.which(builder) is None:
             reasons.append(f"{builder}: not found on the PATH")
             continue
-        try:
-            code, lines = await asyncio.wait_for(_run_builder([builder, "info"], environment), _PATIENCE)
-        except TimeoutError:
-            code, lines = 1, [f"no response within {_PATIENCE} s"]
+        code, lines = await _run_builder([builder, "info"], environment, _PATIENCE)
         if code == 0:
             return builder
         reasons.append(f"{builder}: {lines[-1] if lines else f'exit code {code}'}")
@@ -135,23 +132,15 @@ async def build_and_push(build: ImageBuild, builder: str, architecture: str, env
         )
 
 
-async def _run_builder(command: Sequence[str], environment: Mapping[str, str]) -> tuple[int, list[str]]:
+async def _run_builder(
+    command: Sequence[str], environment: Mapping[str, str], limit: float | None = None
+) -> tuple[int, list[str]]:
     """Return the exit code and the last lines of the output. Cancellation ends the process."""
     try:
-        process = await asyncio.create_subprocess_exec(
-            *command,
-            stdin=asyncio.subprocess.DEVNULL,
-            stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.STDOUT,
-            env=environment,
-            start_new_session=True,
-            preexec_fn=die_with_parent,
-        )
+        code, output, _ = await run_child(command, environment, limit=limit, merged=True)
+    except TimeoutError:
+        return 1, [f"no response within {limit} s"]
     except OSError as error:
         return 1, [str(error)]
-    try:
-        output, _ = await process.communicate()
-    finally:
-        await reap(process)
-    lines = [line for line in output.decode(errors="replace").expandtabs().splitlines() if line.strip()]
-    return process.returncode or 0, [printable(line, 300) for line in lines[-_SHOWN_LINES:]]
+    lines = [line for line in output.expandtabs().splitlines() if line.strip()]
+    return code, [printable(line, 300) for line in lines[-_SHOWN_LINES:]]

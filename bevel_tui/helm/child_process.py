@@ -1,4 +1,4 @@
-"""Child processes of both drivers: a clean environment, private folders, and an end that leaves no process running."""
+"""Child processes of Helm's drivers and of image builds: a clean environment, private folders, and an end that leaves no process running."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ import ctypes
 import os
 import signal
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 #: seconds between SIGTERM and SIGKILL
 GRACE = 5.0
@@ -104,3 +105,50 @@ async def reap(process: asyncio.subprocess.Process) -> None:
     if process.returncode is None:
         kill(process)
         await asyncio.shield(asyncio.ensure_future(process.wait()))
+
+
+async def run_child(
+    argv: Sequence[str],
+    environ: Mapping[str, str],
+    *,
+    cancel: asyncio.Event | None = None,
+    stopped: asyncio.Event | None = None,
+    limit: float | None = None,
+    merged: bool = False,
+) -> tuple[int, str, str]:
+    """Run a child process to its end and return (exit code, stdout, stderr).
+
+    Setting `cancel` stops the process and sets `stopped`. Raises OSError if the process cannot be started, TimeoutError
+    after `limit` seconds. With `merged`, stdout also has the lines of stderr, in their order.
+    """
+    process = await asyncio.create_subprocess_exec(
+        *argv,
+        stdin=asyncio.subprocess.DEVNULL,
+        stdout=asyncio.subprocess.PIPE,
+        stderr=asyncio.subprocess.STDOUT if merged else asyncio.subprocess.PIPE,
+        env=environ,
+        # Ctrl-C in the terminal reaches bevel-tui only, which then stops the child once.
+        start_new_session=True,
+        preexec_fn=die_with_parent,
+    )
+    reading = asyncio.create_task(process.communicate())
+    waits: list[asyncio.Task[Any]] = [reading]
+    if cancel is not None:
+        waits.append(asyncio.create_task(cancel.wait()))
+    try:
+        ended_waits, _ = await asyncio.wait(waits, timeout=limit, return_when=asyncio.FIRST_COMPLETED)
+        if not ended_waits:
+            raise TimeoutError
+        if reading not in ended_waits:
+            if stopped is not None:
+                stopped.set()
+            await stop(process)
+        out, err = await reading
+    finally:
+        for task in waits[1:]:
+            task.cancel()
+        await reap(process)
+        if not reading.done():
+            reading.cancel()
+    code = process.returncode if process.returncode is not None else -1
+    return code, out.decode(errors="replace"), (err or b"").decode(errors="replace")

@@ -18,9 +18,8 @@ import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
-from bevel_tui.helm.child_process import child_environment, die_with_parent, reap, scratch_prefix, stop, write_private
+from bevel_tui.helm.child_process import child_environment, run_child, scratch_prefix, write_private
 from bevel_tui.helm.driver import Operation, Outcome
 from bevel_tui.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.helm.temporary_kubeconfig import private_kubeconfig
@@ -51,7 +50,7 @@ async def version_of(binary: Path, environ: Mapping[str, str]) -> Version:
     """Ask a binary for its version. Raises BevelError(HELM_MISSING) if it is not Helm, or too old."""
     with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as folder:
         try:
-            code, out, err = await _run_child(
+            code, out, err = await run_child(
                 [str(binary), "version", "--template", "{{.Version}}"],
                 child_environment(environ, Path(folder)),
                 limit=30,
@@ -119,7 +118,7 @@ class HelmCli:
             arguments += ["--namespace", operation.namespace, *self._values_arguments(operation, folder)]
             if operation.verb == "upgrade":
                 arguments.append("--is-upgrade")
-            code, out, err = await _run_child([str(self.binary), *arguments], child_environment(self._environ, folder))
+            code, out, err = await run_child([str(self.binary), *arguments], child_environment(self._environ, folder))
         if code != 0:
             error, _ = split_stderr(err)
             raise BevelError(
@@ -134,7 +133,7 @@ class HelmCli:
         self, operation: Operation, folder: Path, kubeconfig: Path, cancel: asyncio.Event | None
     ) -> Outcome:
         stopped = asyncio.Event()
-        code, out, err = await _run_child(
+        code, out, err = await run_child(
             [str(self.binary), *self._build_arguments(operation, folder, kubeconfig)],
             child_environment(self._environ, folder),
             cancel=cancel,
@@ -194,56 +193,10 @@ class HelmCli:
             "json",
             *self._cluster_arguments(operation, kubeconfig),
         ]
-        code, out, _ = await _run_child(
+        code, out, _ = await run_child(
             [str(self.binary), *arguments], child_environment(self._environ, folder), limit=60
         )
         with contextlib.suppress(ValueError, KeyError, IndexError, TypeError):
             if code == 0:
                 return int(json.loads(out)[-1]["revision"])
         return None
-
-
-async def _run_child(
-    argv: list[str],
-    environ: dict[str, str],
-    *,
-    cancel: asyncio.Event | None = None,
-    stopped: asyncio.Event | None = None,
-    limit: float | None = None,
-) -> tuple[int, str, str]:
-    """Run a child process to its end and return (exit code, stdout, stderr).
-
-    Setting `cancel` stops the process and sets `stopped`. Raises OSError if the process cannot be started, TimeoutError
-    after `limit` seconds.
-    """
-    process = await asyncio.create_subprocess_exec(
-        *argv,
-        stdin=asyncio.subprocess.DEVNULL,
-        stdout=asyncio.subprocess.PIPE,
-        stderr=asyncio.subprocess.PIPE,
-        env=environ,
-        # Ctrl-C in the terminal reaches bevel-tui only, which then stops the child once.
-        start_new_session=True,
-        preexec_fn=die_with_parent,
-    )
-    reading = asyncio.create_task(process.communicate())
-    waits: list[asyncio.Task[Any]] = [reading]
-    if cancel is not None:
-        waits.append(asyncio.create_task(cancel.wait()))
-    try:
-        ended_waits, _ = await asyncio.wait(waits, timeout=limit, return_when=asyncio.FIRST_COMPLETED)
-        if not ended_waits:
-            raise TimeoutError
-        if reading not in ended_waits:
-            if stopped is not None:
-                stopped.set()
-            await stop(process)
-        out, err = await reading
-    finally:
-        for task in waits[1:]:
-            task.cancel()
-        await reap(process)
-        if not reading.done():
-            reading.cancel()
-    code = process.returncode if process.returncode is not None else -1
-    return code, out.decode(errors="replace"), err.decode(errors="replace")

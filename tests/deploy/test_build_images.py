@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import io
+import json
 import os
+import tarfile
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +17,8 @@ from bevel_tui.network import load
 from bevel_tui.network.save import dump
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.fabric.definitions import sources
+from bevel_tui.platforms.fabric.names import chaincodes
+from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
 
@@ -29,6 +34,8 @@ clusters: [{name: east, context: east}]
 organizations: [{name: one, cluster: east, fabric: {orderers: 1}}]
 """
 GO = {"go.mod": "module assets\n", "main.go": "package main\n"}
+COUCHDB = "META-INF/statedb/couchdb"
+INDEX = '{"index": {"fields": ["size"]}, "name": "size"}'
 #: keeps its calls and the context of a build, and fails at the verb in $FAILS
 BUILDER = """#!/bin/sh
 echo "${0##*/} $*" >> "$FOLDER/calls"
@@ -49,6 +56,11 @@ def write_preset(folder: Path, files: dict[str, str], preset: str = PRESET) -> s
 def find_build(preset: str) -> ImageBuild:
     (build,) = sources.list_builds(build_images.read_versions(load.load(preset)))
     return build
+
+
+def unpack(content: bytes) -> dict[str, bytes]:
+    with tarfile.open(fileobj=io.BytesIO(content)) as archive:
+        return {entry.name: archive.extractfile(entry).read() for entry in archive}
 
 
 @pytest.fixture
@@ -89,6 +101,19 @@ def test_a_recorded_network_needs_no_folder(tmp_path: Path) -> None:
     assert sources.list_builds(recorded) == []
 
 
+def test_indexes_reach_the_package_also_from_a_record(tmp_path: Path) -> None:
+    indexes = {f"{COUCHDB}/indexes/size.json": INDEX, f"{COUCHDB}/collections/prices/indexes/size.json": INDEX}
+    network = build_images.read_versions(load.load(write_preset(tmp_path, {**GO, **indexes})))
+    recorded = load.parse_stored(dump(network), source="record")
+    package, recorded_package = (
+        Chaincodes(one).package(one.organizations[0], chaincodes(one)[0]) for one in (network, recorded)
+    )
+    assert package == recorded_package
+    files = unpack(unpack(package.content)["code.tar.gz"])
+    assert files.keys() == {"connection.json", *indexes}
+    assert all(json.loads(files[path]) == json.loads(INDEX) for path in indexes)
+
+
 @pytest.mark.parametrize(
     ("files", "words"),
     [
@@ -97,6 +122,8 @@ def test_a_recorded_network_needs_no_folder(tmp_path: Path) -> None:
         ({**GO, "main.go": "package main\nfunc main() { shim.Start(x) }"}, "ChaincodeServer"),
         ({**GO, "main.go": "package assets\n"}, "main_directory"),
         ({"package.json": "{}"}, "fabric-shim"),
+        ({**GO, f"{COUCHDB}/indexes/size.json": "{"}, "size.json"),
+        ({**GO, f"{COUCHDB}/size.json": INDEX}, "indexes/NAME.json"),
     ],
 )
 def test_a_folder_without_a_server_is_refused(tmp_path: Path, files: dict[str, str], words: str) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import datetime
+import gc
 import ipaddress
 import json
 import os
@@ -188,6 +189,23 @@ async def proxy() -> AsyncIterator[Proxy]:
     found.url = f"127.0.0.1:{listener.sockets[0].getsockname()[1]}"
     yield found
     listener.close()
+
+
+async def test_a_cancelled_connection_leaves_no_open_session(tmp_path: Path) -> None:
+    """Commands cancel the slower of two clusters. aiohttp reports an open session on the user's terminal."""
+    loop, accepted, reports = asyncio.get_running_loop(), asyncio.Queue(), []
+    loop.set_exception_handler(lambda _, report: reports.append(report["message"]))
+    async with await asyncio.start_server(lambda _, writer: accepted.put_nowait(writer), "127.0.0.1", 0) as silent:
+        path = Server(silent.sockets[0].getsockname()[1], Authority()).kubeconfig(tmp_path / "kubeconfig", {})
+        connecting = asyncio.create_task(KubeClient.connect("x", str(path)))
+        writer = await accepted.get()
+        connecting.cancel()
+        await asyncio.wait([connecting])
+        writer.close()
+    del connecting
+    await asyncio.sleep(0)  # the loop's last callback still refers to the task
+    gc.collect()
+    assert reports == []
 
 
 async def test_an_authority_without_key_identifiers_is_trusted(server: Server, tmp_path: Path) -> None:

@@ -19,6 +19,9 @@ Word = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._~-]+$")]
 Path = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._/-]+$")]
 #: a host, perhaps with a port, and the folders before an image's name
 REGISTRY = r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$"
+#: where a chaincode's folder and its package have CouchDB indexes, and the paths of their files below it
+INDEX_FOLDER = "META-INF/statedb/couchdb/"
+INDEX_PATH = r"^(collections/[A-Za-z0-9_-]{1,100}/)?indexes/[A-Za-z0-9._-]{1,95}\.json$"
 
 
 def _join_operator(policy: object) -> object:
@@ -196,6 +199,9 @@ class Chaincode(Model):
         ),
     )
     collections: tuple[Collection, ...] = Field((), description="Private data collections.", max_length=100)
+    indexes: dict[Annotated[str, Field(pattern=INDEX_PATH)], str] = Field(
+        {}, description="CouchDB indexes. Omit this field: `deploy` reads them from the folder `META-INF` in `source`."
+    )
     init: tuple[Annotated[str, Field(max_length=4096)], ...] | None = Field(
         None,
         description="Function and arguments for the first invocation. Omit this field if the chaincode does not require initialization.",
@@ -220,9 +226,9 @@ class Chaincode(Model):
         """The folder of the file that describes the chaincode. None if it comes from a record or a program."""
         return self._origin.folder
 
-    def with_source_version(self, version: str) -> Chaincode:
-        """A copy with the version that its folder has now. It has a `preset_folder`, so that nobody takes it for a record."""
-        chaincode = self.model_copy(update={"version": version})
+    def with_source_version(self, version: str, indexes: dict[str, str]) -> Chaincode:
+        """A copy with the version and the indexes that its folder has now. It has a `preset_folder`, so that nobody takes it for a record."""
+        chaincode = self.model_copy(update={"version": version, "indexes": indexes})
         chaincode._origin = _Origin(self.preset_folder or pathlib.Path())
         return chaincode
 
@@ -241,6 +247,8 @@ class Chaincode(Model):
             raise ValueError("registry is only for a chaincode with source")
         if self.source is not None and (self.sequence != 1 or not (self.version == "1" or self.has_source_version)):
             raise ValueError("omit version and sequence: with source, they follow from the code")
+        if self.indexes and not (self.source and self.has_source_version):
+            raise ValueError("omit indexes: they come from META-INF/statedb/couchdb in the folder of source")
         if self.init is not None and not self.init:
             raise ValueError(
                 "init needs a function name; omit the field if the chaincode does not require initialization"

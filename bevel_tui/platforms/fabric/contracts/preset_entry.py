@@ -33,7 +33,7 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     name, settings = choose_name(network, source, preset_folder), View(network).platform
     entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
     fields = entries[name].model_dump(exclude_defaults=True) if name in entries else {"name": name}
-    for replaced_field in ("external", "repository", "version", "sequence"):
+    for replaced_field in ("external", "repository", "version", "sequence", "indexes"):
         fields.pop(replaced_field, None)
     fields |= _read_request(network, source, name)
     folder = source.path.resolve()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import platform
+import re
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
@@ -18,7 +19,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.definitions.dockerfiles import make_dockerfile
 from bevel_tui.platforms.fabric.names import chaincodes
-from bevel_tui.platforms.fabric.settings import Chaincode, Fabric
+from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, INDEX_PATH, Chaincode, Fabric
 from bevel_tui.records import chart_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
@@ -29,19 +30,43 @@ _NEEDED_HIDDEN = frozenset({".dockerignore", ".mvn"})
 #: the results of a local build, by the file that marks such a project
 _BUILD_RESULTS = {"pom.xml": "target", "build.gradle": "build", "build.gradle.kts": "build", "tsconfig.json": "dist"}
 _MAX_BYTES = 256 << 20
+#: the package and the network's record are stored in ConfigMaps
+_MAX_INDEXES, _MAX_INDEX_BYTES = 200, 64 << 10
 
 
 def read_versions(network: Network) -> Network:
     """The network in which each chaincode with `source` has the version of its folder. Raises BevelError."""
     if not isinstance(network.platform, Fabric) or not any(map(_has_folder, network.platform.chaincodes)):
         return network
-    versioned = tuple(
-        chaincode.with_source_version(_compute_version(chaincode, read_source(chaincode)))
-        if _has_folder(chaincode)
-        else chaincode
-        for chaincode in network.platform.chaincodes
-    )
+    versioned = tuple(_read_version(one) if _has_folder(one) else one for one in network.platform.chaincodes)
     return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": versioned})})
+
+
+def _read_version(chaincode: Chaincode) -> Chaincode:
+    """The indexes are part of the package's id, so the record needs them for plans on machines without the folder."""
+    files = read_source(chaincode)
+    return chaincode.with_source_version(_compute_version(chaincode, files), _select_indexes(files))
+
+
+def _select_indexes(files: Mapping[str, bytes]) -> dict[str, str]:
+    """The CouchDB indexes as compact JSON, by their paths below `INDEX_FOLDER`. Raises ValueError for what peers would ignore."""
+    indexes = {}
+    for path, content in files.items():
+        if not (path.startswith(INDEX_FOLDER) and path.endswith(".json")):
+            continue
+        name = path.removeprefix(INDEX_FOLDER)
+        if not re.fullmatch(INDEX_PATH, name):
+            raise ValueError(f"{path} is neither indexes/NAME.json nor collections/COLLECTION/indexes/NAME.json")
+        try:
+            index = json.loads(content)
+        except (ValueError, RecursionError):
+            index = None
+        if not (isinstance(index, dict) and "index" in index):
+            raise ValueError(f'{path} is no JSON object with the key "index"')
+        indexes[name] = json.dumps(index, separators=(",", ":"))
+    if len(indexes) > _MAX_INDEXES or sum(map(len, indexes.values())) > _MAX_INDEX_BYTES:
+        raise ValueError(f"it has more than {_MAX_INDEXES} indexes, or more than {_MAX_INDEX_BYTES >> 10} KiB of them")
+    return indexes
 
 
 def list_builds(network: Network) -> list[ImageBuild]:
@@ -94,6 +119,7 @@ def read_source(chaincode: Chaincode) -> dict[str, bytes]:
                 raise ValueError(f"it contains more than {_MAX_BYTES >> 20} MiB")
             files[path.relative_to(folder).as_posix()] = path.read_bytes()
         make_dockerfile(files, chaincode.main_directory, "amd64", "amd64")
+        _select_indexes(files)
     except (OSError, ValueError) as error:
         raise BevelError(
             Code.USAGE,

@@ -47,7 +47,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     NO_JOB_TOKEN,
     PEER_WAIT,
 )
-from bevel_tui.platforms.fabric.settings import Chaincode
+from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, View, msp_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep, SecretStep, Step
@@ -67,11 +67,12 @@ class Package:
 
 
 @functools.lru_cache(maxsize=64)  # a server and its installations need the same one
-def make_external_package(name: str, version: str, address: str) -> Package:
-    """The package for a chaincode server at `address` (host:port), without TLS."""
+def make_external_package(name: str, version: str, address: str, indexes: tuple[tuple[str, str], ...] = ()) -> Package:
+    """The package for a chaincode server at `address` (host:port), without TLS. `indexes` are paths and texts."""
     label = f"{name}_{version}"
     connection = json.dumps({"address": address, "dial_timeout": "10s", "tls_required": False})
-    code = _pack_files({"connection.json": connection.encode()})
+    index_files = {INDEX_FOLDER + path: text.encode() for path, text in sorted(indexes)}
+    code = _pack_files({"connection.json": connection.encode(), **index_files})
     return Package(label, _pack_files({"metadata.json": _encode_metadata(label), "code.tar.gz": code}))
 
 
@@ -289,7 +290,8 @@ class Chaincodes(View):
         if chaincode.external is None:
             raise ValueError(f"{chaincode.name} is no server")
         cluster_address = f"cc-{chaincode.name}.{self.namespace(organization)}.svc.cluster.local:7052"
-        return make_external_package(chaincode.name, chaincode.version, chaincode.external.address or cluster_address)
+        address = chaincode.external.address or cluster_address
+        return make_external_package(chaincode.name, chaincode.version, address, tuple(chaincode.indexes.items()))
 
     def install(
         self,
