@@ -4,7 +4,8 @@
 
 Deploys the preset with bevel-tui and its export with `helmfile sync`, in turn. Before each deployment, the command after
 `--empty` removes everything from the clusters, but keeps the DNS records and the images on the nodes. If the export's
-README.md asks for Secrets, as for GoQuorum members, the command must also create them.
+README.md asks for node keys, as for GoQuorum members, the command must also create them. The preset must state `defaults`,
+because an export would otherwise have older images and pods than the deployment.
 
 The nodes must run on this machine, and nothing else should. The floor is the processor time of the deployment, divided
 by the number of cores: no order of the steps is faster. bevel-tui's time contains its checks. helmfile may exit before the
@@ -15,6 +16,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -22,6 +24,8 @@ import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
+
+from bevel_tui import api
 
 FILL_IN = "FILL-IN"
 
@@ -58,6 +62,13 @@ def export(bevel_tui: list[str], preset: str, sources: list[str], folder: Path) 
         )
 
 
+def create_secrets(folder: Path) -> None:
+    """Run the commands of an export's README.md that create namespaces and passwords."""
+    commands = re.search(r"First, set the variables and run:\n\n((?: {4}.*\n)+)", (folder / "README.md").read_text())
+    if commands is not None:
+        run(["sh", "-ec", commands[1]], folder)
+
+
 def measure(title: str, deploy: Callable[[], None]) -> float:
     """Print the duration of a deployment and its ratio to the floor. Returns the duration in seconds."""
     busy, started = read_busy_seconds(), time.monotonic()
@@ -77,6 +88,8 @@ def main() -> None:
     parser.add_argument("--charts", metavar="SOURCE")
     parser.add_argument("--gateway-charts", metavar="SOURCE")
     arguments = parser.parse_args()
+    if api.load(arguments.preset).defaults is None:
+        parser.error(f"add `defaults: 2026` to {arguments.preset}, so that both programs deploy the same releases")
 
     bevel_tui = [sys.executable, "-m", "bevel_tui"]
     sources = ["--charts", arguments.charts] if arguments.charts else []
@@ -87,6 +100,7 @@ def main() -> None:
         folder = Path(name) / "export"
 
         def sync() -> None:
+            create_secrets(folder)
             run(["helmfile", "sync", "--selector", "part=gateway"], folder)
             run(["helmfile", "sync"], folder)
 
