@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from aiohttp import web
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
@@ -47,6 +48,22 @@ async def deploy(scene: Scene, network: Network | None = None, **options: Any) -
     assert ended(events)[0] == 0, ended(events)
 
 
+def list_pod_ids(scene: Scene, namespace: str) -> set[str]:
+    pods = [node.pod["metadata"] for node in scene.ledger.nodes()]
+    return {pod["uid"] for pod in pods if pod["namespace"] == namespace}
+
+
+def withhold_blocks(scene: Scene, cluster: str, survivors: str) -> None:
+    """Let a cluster's validators log no block while the present pods in namespace `survivors` run, whose timeouts have grown."""
+    stalled_ids = list_pod_ids(scene, survivors)
+
+    def answer_without_block(request: web.Request) -> web.Response | None:
+        is_stalled = request.path.endswith("-0/log") and stalled_ids & list_pod_ids(scene, survivors)
+        return web.Response(text="") if is_stalled else None
+
+    scene.spoil(cluster, answer_without_block)
+
+
 async def test_a_consortium_is_founded_restored_and_dissolved(scene: Scene) -> None:
     await deploy(scene)
     assert list_validators(scene) == ALL_FOUR
@@ -56,13 +73,17 @@ async def test_a_consortium_is_founded_restored_and_dissolved(scene: Scene) -> N
 
     (first_block,) = {block for _, block in blocks(scene, "east", "west").values()}
     backups = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
-    for cluster, namespace in (("west", "buyer-bes"), ("east", "mint-bes")):
+    withhold_blocks(scene, "west", "mint-bes")
+    for cluster, namespace, survivors in (("west", "buyer-bes", "mint-bes"), ("east", "mint-bes", "buyer-bes")):
+        surviving_ids = list_pod_ids(scene, survivors)
         async with await scene.client(cluster) as client:
             await delete_namespaces(client, namespace, "bevel-tui")
         (backup,) = [backup for backup in backups if backup.cluster == cluster]
         await api.restore_backup(backup, f"bevel-{cluster}", kubeconfig=scene.kubeconfig)
         await deploy(scene)
         assert list_validators(scene) == ALL_FOUR
+        # they are restarted only if the ledger stays stopped
+        assert surviving_ids & list_pod_ids(scene, survivors) == (set() if cluster == "west" else surviving_ids)
         assert {block for _, block in blocks(scene, "east", "west").values()} == {first_block}
 
     leaving = ("validator-buyer-1", "validator-buyer-2")
@@ -83,17 +104,20 @@ async def test_an_old_network_is_upgraded_and_moves_a_validator(scene: Scene) ->
 
 
 async def test_operators_exchange_bundles_and_admit_each_others_nodes(scene: Scene) -> None:
-    network = change_network(scene.network, (1, 0), (1, 0), node_allowlist=True)
-    sides = {name: seen_by(network, [name]) for name in ("mint", "buyer")}
     options = RunOptions(kubeconfig=scene.kubeconfig)
 
-    async def operate(name: str, other: str) -> None:
+    async def operate(network: Network, name: str, other: str) -> None:
+        own_side, other_side = seen_by(network, [name]), seen_by(network, [other])
+
         async def hand_over(event: Any) -> None:
             if event.type == "step-finished" and event.step.startswith("handoff/") and f"/{name}->" in event.step:
-                await api.take_over(sides[other], await api.hand_over(sides[name], [other], options), options)
+                await api.take_over(other_side, await api.hand_over(own_side, [other], options), options)
 
-        await deploy(scene, sides[name], when=hand_over)
+        await deploy(scene, own_side, when=hand_over)
 
-    await asyncio.gather(operate("mint", "buyer"), operate("buyer", "mint"))
-    while list_validators(scene) != {"validator-1", "validator-buyer-1"}:
-        await asyncio.sleep(0.1)
+    for count in (1, 2):  # the second validator comes later
+        network = change_network(scene.network, (1, 0), (count, 0), node_allowlist=True)
+        await asyncio.gather(operate(network, "mint", "buyer"), operate(network, "buyer", "mint"))
+        async with asyncio.timeout(120):
+            while list_validators(scene) != {"validator-1", *(f"validator-buyer-{n + 1}" for n in range(count))}:
+                await asyncio.sleep(0.1)

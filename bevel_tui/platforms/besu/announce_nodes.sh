@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Writes the addresses and enodes of an organization's nodes into the ConfigMap $ANNOUNCEMENT.
 #   NODES         [{name, host, addressMap, isWanted}]; a node that is not wanted may be gone
+#   SET_NAME      an entry that tells this announcement from earlier ones
 #   SYNCED_URLS   nodes that must have the ledger first, because a validator without it counts as failed
 set -uo pipefail
 
@@ -25,4 +26,5 @@ for url in $SYNCED_URLS; do
   echo "Waiting until $url has the ledger. It must reach the p2p ports of the founder's nodes."
   until has_ledger "$url"; do sleep 1; done
 done
-kubectl create configmap "$ANNOUNCEMENT" --from-literal=nodes.json="$nodes" --dry-run=client -o json | kubectl apply --validate=false -f -
+kubectl create configmap "$ANNOUNCEMENT" --from-literal=nodes.json="$nodes" --from-literal="$SET_NAME"=yes --dry-run=client -o json |
+  kubectl apply --validate=false -f -

@@ -92,6 +92,11 @@ class _Round:
     def _list_wanted(self, organization: Organization) -> list[NamedRelease]:
         return [node for node in self._list_nodes(organization) if self.subject == "nodes" or node.role == "validator"]
 
+    def _name_set(self, organization: Organization) -> str:
+        """A name that changes with the announced nodes. Announcements and bundles under an earlier one do not count."""
+        roles = besu_roles(organization)
+        return f"{roles.validators}-validators" + (f"-{roles.members}-members" if self.subject == "nodes" else "")
+
     def _list_former(self, organization: Organization) -> list[NamedRelease]:
         """The validators that an organization has had beyond its present number. They run until they are voted out."""
         roles = besu_roles(organization)
@@ -133,17 +138,18 @@ class _Round:
         environment = {
             "ANNOUNCEMENT": f"besu-own-{self.subject}",
             "NODES": json.dumps(nodes),
+            "SET_NAME": self._name_set(organization),
             "SYNCED_URLS": self._join_urls(organization, wanted) if self.subject == "validators" else "",
         }
         about = f"publish the addresses of the {self.subject} of {organization.name}"
         step = self._plan_job(organization, "announce", {"environment": environment}, environment["ANNOUNCEMENT"])
-        return _finish(replace(step, about=about))
+        announcement = replace(step.produces[0], awaited=(environment["SET_NAME"],))
+        return _finish(replace(step, about=about, produces=(announcement,)))
 
     def _plan_handoff(self, source: Organization, target: Organization) -> HandoffStep:
-        """Its id has the number of nodes, so that an earlier bundle of another operator does not count."""
         namespace = namespace_of(self.network, source)
         return HandoffStep(
-            id=handoff_id(f"{len(self._list_wanted(source))}-{self.subject}", source.name, target.name),
+            id=handoff_id(self._name_set(source), source.name, target.name),
             cluster=source.cluster,
             namespace=namespace,
             organization=source.name,

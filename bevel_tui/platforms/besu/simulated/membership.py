@@ -23,8 +23,8 @@ async def _read_text(context: PodContext, name: str, key: str, default: str = ""
     return (await context.read("ConfigMap", name, quiet=True) or {}).get(key, b"").decode() or default
 
 
-async def _apply(context: PodContext, name: str, nodes: list[Node]) -> None:
-    data = {NODES_KEY: json.dumps(nodes)}
+async def _apply(context: PodContext, name: str, nodes: list[Node], *marks: str) -> None:
+    data = {NODES_KEY: json.dumps(nodes), **dict.fromkeys(marks, "yes")}
     if await context.read("ConfigMap", name, quiet=True) is None:
         await context.write("ConfigMap", name, data)
     else:
@@ -53,7 +53,7 @@ async def announce(context: PodContext) -> None:
         await context.tell(f"Waiting until {url} has the ledger. It must reach the p2p ports of the founder's nodes.")
         while _call(context, url, "eth_blockNumber") in (None, "0x0"):
             await context.world.clock.sleep(_PAUSE)
-    await _apply(context, context.env["ANNOUNCEMENT"], nodes)
+    await _apply(context, context.env["ANNOUNCEMENT"], nodes, context.env["SET_NAME"])
 
 
 async def _list_nodes(context: PodContext) -> list[Node]:
