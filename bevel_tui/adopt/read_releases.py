@@ -270,5 +270,7 @@ def _convert_release(release: Running) -> InstalledRelease:
         chart=release.chart,
         chart_version=release.chart_version,
         values=release.values,
+        defaults=release.defaults,
         manager=release.manager,
+        manifest=release.manifest,
     )

@@ -10,8 +10,8 @@ from typing import Any, get_args
 
 from pydantic import ValidationError
 
+from bevel_tui.adopt.pod_settings import describe_pods
 from bevel_tui.adopt.read_releases import ClusterContents
-from bevel_tui.adopt.volume_sizes import describe_volumes
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Cluster, Gateway, Network
 from bevel_tui.network.rules import is_refusal
@@ -135,8 +135,8 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
     except ValidationError as error:
         raise _unsupported_error(f"{format_path(tuple(e['loc']))}: {e['msg']}" for e in error.errors()) from None
     network = _validate_document(document)
-    if roles := describe_volumes(network, description.members):
-        network = _validate_document({**document, "pods": {"roles": roles}})
+    if pods := describe_pods(network, description.members):
+        network = _validate_document({**document, "pods": pods})
     unknown = [(path, sentence) for path, sentence in unknown if not _is_needless(path, network)]
     return Adopted(
         network=network,

@@ -34,6 +34,8 @@ class Running:
     defaults: Mapping[str, Any] = field(repr=False)
     #: the program that applies the release from a Git repository; empty if none is known
     manager: str = ""
+    #: its objects and hooks as YAML; empty without a record of Helm
+    manifest: str = field(default="", repr=False)
 
     @property
     def values(self) -> dict[str, Any]:
@@ -55,6 +57,7 @@ def running(secret: Object) -> Running:
             given=release.get("config") or {},
             defaults=chart.get("values") or {},
             manager=next((name for mark, name in _MANAGERS.items() if mark in str(release.get("manifest"))), ""),
+            manifest="\n---\n".join(str(one.get("manifest") or "") for one in (release, *(release.get("hooks") or ()))),
         )
     except (KeyError, AttributeError) as error:
         raise unreadable_record(secret, error) from None

@@ -19,7 +19,7 @@ from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.release_steps import build_registry_login
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.network import Network, Placement
+from bevel_tui.records.network import BEVEL_DEFAULTS, Network, Placement
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pods import (
     PUBLIC_REGISTRIES,
@@ -59,7 +59,7 @@ def without_placement(network: Network) -> Network:
 def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
     """Return the steps with the rules for their pods. Raises BevelError(PRESET_INVALID) for refused `values`.
 
-    Releases of adopted organizations stay as they are.
+    Releases of adopted organizations get only what the preset states, and only if bevel-tui installs them.
     """
     if not network.has_current_defaults and all(
         pods == Pods() for pods in (network.pods, *(one.pods for one in network.clusters))
@@ -67,18 +67,19 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
         return list(steps)
     roles = find_roles(network)
     list_rules, find_settings = cache(partial(_list_rules, network)), cache(network.pod_settings)
+    list_stated_rules = cache(partial(_list_rules, network.model_copy(update={"defaults": BEVEL_DEFAULTS})))
     changed_steps: list[Step] = []
     pull_secrets: dict[str, SecretStep] = {}
     for step in steps:
         kinds = {item.ref.kind for item in step.expects} if isinstance(step, ReleaseStep) else set()
-        if not isinstance(step, ReleaseStep) or step.decided is not None or kinds.isdisjoint(WORKLOADS):
+        if not isinstance(step, ReleaseStep) or kinds.isdisjoint(WORKLOADS):
             changed_steps.append(step)
             continue
         role: Role = "job" if kinds.isdisjoint(LONG_RUNNING) else roles.get(step.id, "job")
         if step.organization is None:
             role = "external-dns" if step.id == external_dns_id(step.cluster) else "gateway"
         has_manager = role == "member" and any(item.ref.name.startswith(MANAGER_PREFIX) for item in step.expects)
-        rules = list_rules(step.cluster, role, has_manager)
+        rules = (list_rules if step.decided is None else list_stated_rules)(step.cluster, role, has_manager)
         changed_step = _add_rules(step, rules) if rules else step
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
             changed_step = add_stated_values(changed_step, role, find_settings(step.cluster, role).values)

@@ -15,13 +15,17 @@ from bevel_tui.adopt.read_releases import ClusterContents, Source, read_clusters
 from bevel_tui.adopt.releases_to_networks import Adopted, describe
 from bevel_tui.cli.adopt import report_adoption
 from bevel_tui.kube.client import ApiError
-from bevel_tui.network.load import load
+from bevel_tui.network.load import load, parse
+from bevel_tui.network.model import Network
 from bevel_tui.network.rules import problems
+from bevel_tui.network.save import dump
+from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.adoption_records import InstalledRelease, Place, given_names, natural_key
 from bevel_tui.platforms.ethereum.adoption import validators_in
 from bevel_tui.platforms.ethereum.simulated.programs import extra_data
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.survey import FoundGateway
 
 
@@ -330,3 +334,29 @@ def test_a_size_that_all_validators_share_is_carried_over() -> None:
 
     assert adopt_sizes("30Gi", "30Gi") == {"validator": "30Gi"}
     assert adopt_sizes("30Gi", "40Gi") == adopt_sizes("2Gi", "2Gi") == {}
+
+
+def test_own_images_resources_and_labels_reach_a_new_node() -> None:
+    place = besu("one-bes", 1, "validator-1", "validator-2")
+    genesis, *nodes = place.releases
+    own_image, resources = "registry.example.test/besu:23.10.2", {"limits": {"cpu": 2, "memory": "6Gi"}}
+
+    def find_pods(network: Network) -> dict[str, Any]:
+        steps = [step for step in build(network).steps if isinstance(step, ReleaseStep)]
+        return {step.release: obj for step in steps for obj in manifests(step) if obj["kind"] == "StatefulSet"}
+
+    workloads = json.loads(json.dumps(find_pods(describe([found(place)]).network)))
+    for workload in workloads.values():
+        workload["spec"]["template"]["spec"]["imagePullSecrets"] = [{"name": "company"}]
+        workload["spec"]["template"]["spec"]["containers"][0] |= {"image": own_image, "resources": resources}
+    values = {"labels": {"deployment": [{"team": "ledger"}]}, "node": {"besu": {"resources": resources}}}
+    own = [replace(n, values={**n.values, **values}, manifest=json.dumps(workloads[n.name])) for n in nodes]
+    document = yaml.safe_load(dump(describe([found(replace(place, releases=[genesis, *own]))]).network))
+    assert document["pods"]["images"] == {"docker.io/hyperledger/besu": "registry.example.test/besu"}
+
+    document["organizations"][0]["besu"]["validators"] = 3
+    pod = find_pods(parse(yaml.safe_dump(document)))["validator-3"]["spec"]["template"]
+    container = pod["spec"]["containers"][0]
+    assert (container["image"], container["resources"]["limits"]) == (own_image, {"cpu": "2", "memory": "6Gi"})
+    assert (pod["metadata"]["labels"]["team"], pod["spec"]["imagePullSecrets"]) == ("ledger", [{"name": "company"}])
+    assert not pod["spec"].get("securityContext", {}).get("runAsNonRoot")

@@ -86,7 +86,7 @@ def check_labels(network: Network) -> Iterator[Problem]:
 
 
 def check_platform(network: Network) -> Iterator[Problem]:
-    """Only some platforms have policies and budgets. Adopted organizations keep their pods."""
+    """Only some platforms have policies and budgets. Adopted nodes keep their pods."""
     record = platform(network.platform.type)
     adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
     for path, pods in _list_pods(network):
@@ -94,7 +94,8 @@ def check_platform(network: Network) -> Iterator[Problem]:
             if record.pod_defaults is None and getattr(pods, field):
                 yield error("pod-policy-platform", (*path, field), f"is not available for {record.title}")
         if adopted and _has_more_than_volumes(pods):
-            message = f"`pods` changes only the volumes of adopted organizations ({', '.join(adopted)})"
+            names = ", ".join(adopted)
+            message = f"`pods` applies to new nodes of adopted organizations ({names}); of their running nodes, it changes only the volumes"
             yield warning("pods-adopted", path, message)
 
 

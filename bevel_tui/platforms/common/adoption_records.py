@@ -17,14 +17,17 @@ from bevel_tui.records.steps import Endpoint, ReleaseStep
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class InstalledRelease:
-    """A Helm release. `values` are the user's values, without the chart's defaults."""
+    """A Helm release. `values` are the user's values, merged over the chart's `defaults`."""
 
     name: str
     chart: str
     chart_version: str = ""
     values: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    defaults: Mapping[str, Any] = field(default_factory=dict, repr=False)
     #: the program that applies it from a Git repository, for example ``Flux``; empty if none is known
     manager: str = ""
+    #: its objects and hooks as YAML; empty without a record of Helm
+    manifest: str = field(default="", repr=False)
 
     def value(self, path: str, default: Any = None) -> Any:
         """The value at a dotted path. `default` if it is missing or null."""
