@@ -115,7 +115,7 @@ async def changes(network: Network, options: RunOptions | None = None) -> list[C
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:
     """The permissions that the user lacks for a deployment, as one YAML stream for each cluster. Clusters are only read.
 
-    The cluster's owner gives it to ``kubectl apply -f -``. It has the missing namespaces, the roles, and their bindings
+    The cluster's owner gives it to ``kubectl auth reconcile -f -``. It has the missing namespaces, the roles, and their bindings
     to the user. Raises BevelError if a cluster cannot be used.
     """
     from bevel_tui.deploy.missing_roles import find_missing_roles

@@ -18,7 +18,7 @@ from bevel_tui.records.survey import Answer
 @click.option(
     "--roles",
     metavar="CLUSTER",
-    help="Print the permissions that you are missing in the specified cluster, as input for `kubectl apply -f -`.",
+    help="Print the permissions that you are missing in the specified cluster, as input for `kubectl auth reconcile -f -`.",
 )
 @options.kubeconfig
 @options.charts

@@ -23,6 +23,11 @@ from bevel_tui.records.steps import HandoffStep, NamespaceStep, ObjectRef, Step
 from bevel_tui.survey.permissions import Need, find_missing_rights, render_roles
 
 _RBAC = "rbac.authorization.k8s.io"
+_INSTRUCTION = """\
+# Run: kubectl auth reconcile -f FILE
+# It creates missing namespaces, and leaves existing ones as they are. Before you use kubectl apply instead, delete the
+# Namespaces that already exist from this file. Otherwise they lose the labels of earlier applies, such as Pod Security.
+"""
 #: resources of a namespace that the diagnosis reads, by API group
 _DIAGNOSED = {
     "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
@@ -35,11 +40,11 @@ _DIAGNOSED = {
 async def find_missing_roles(
     network: Network, options: RunOptions | None = None, *, parts: Backends | None = None
 ) -> dict[str, str]:
-    """Return one YAML stream for each cluster in which the user lacks permissions, for ``kubectl apply -f -``.
+    """Return one YAML stream for each cluster in which the user lacks permissions, for ``kubectl auth reconcile``.
 
     It has the missing namespaces, the roles, and their bindings to the user. The permissions are those for a first
-    deployment, its diagnosis and its removal, so the clusters' releases and Secrets are not read. They never include
-    the creation of the namespaces. Raises BevelError if a cluster cannot be used.
+    deployment and all later commands, so the clusters' releases and Secrets are not read. They never include the
+    creation of the namespaces. Raises BevelError if a cluster cannot be used.
     """
     from bevel_tui.deploy.entry_points import run_of
 
@@ -61,9 +66,11 @@ async def find_missing_roles(
             if place is not None and network.probe.pods:
                 needs |= probe_pod.needed_rights(place.namespace)
             try:
-                missing_rights = await find_missing_rights(access.client, needs)
-                if objects := await _make_objects(access, missing_rights, f"bevel-tui-{network.name}", own_steps):
-                    manifests[cluster] = yaml.safe_dump_all(objects, sort_keys=False)
+                scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
+                # complete roles, because they replace those that the owner applied for an earlier preset
+                rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
+                if objects := await _make_objects(access, rights, f"bevel-tui-{network.name}", own_steps):
+                    manifests[cluster] = _INSTRUCTION + yaml.safe_dump_all(objects, sort_keys=False)
             except ApiError as error:
                 raise cluster_error(access.client, error) from None
         return manifests
@@ -72,7 +79,7 @@ async def find_missing_roles(
 
 
 def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:
-    """Yield what the diagnosis, the expansion of volumes and the removal need in addition to a first deployment."""
+    """Yield what diagnoses, contract calls, larger or copied volumes and the removal need beyond a first deployment."""
     yield Need(HOME, "", "namespaces", "get")
     yield from (Need(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
     yield from (Need(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
@@ -82,16 +89,19 @@ def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:
         yield Need(step.namespace, "", "namespaces", "get")
         yield from (Need(step.namespace, "", "pods", verb) for verb in ("create", "delete"))
         yield from (Need(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete"))
+        # no more privilege than the right to create pods, which can mount every volume and Secret of the namespace
+        for resource, verb in product(("pods/exec", "pods/portforward"), ("get", "create")):
+            yield Need(step.namespace, "", resource, verb)
         for group, resources in _DIAGNOSED.items():
             for resource, verb in product(resources, ("get", "list", "watch")):
                 yield Need(step.namespace, group, resource, verb)
 
 
 async def _make_objects(
-    access: Access, missing_rights: Iterable[Need], name: str, steps: Iterable[Step]
+    access: Access, rights: Iterable[Need], name: str, steps: Iterable[Step]
 ) -> list[Mapping[str, Any]]:
     """Return the objects in the order in which they must be applied. Raises ApiError."""
-    roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(missing_rights, name)))
+    roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(rights, name)))
     subject = await _read_subject(access) if roles else {}
     namespaces = {role["metadata"]["namespace"] for role in roles if "namespace" in role["metadata"]}
     labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
@@ -119,7 +129,7 @@ async def _make_objects(
 
 
 async def _has_namespace(access: Access, name: str) -> bool:
-    """Whether a namespace exists. One that the user may not read counts as missing: to apply it changes nothing then."""
+    """Whether a namespace exists. One that the user may not read counts as missing."""
     try:
         return await access.client.get(ObjectRef("v1", "Namespace", name)) is not None
     except ApiError as error:

@@ -243,7 +243,8 @@ def services(draft: Draft) -> tuple[Group, ...]:
         keys += [field(("vault", key)) for key in ("address", "token")]
         keys += [field(("vault", key), advanced=True) for key in ("secret_engine", "ca")]
     images = [
-        field(("pods", "mirror"), advanced=True),
+        # a login alone moves no image
+        field(("pods", "mirror"), advanced=draft.get((SWITCH, "images")) != "private"),
         _new_switch("images", "Login", "public: the registry needs no login; private: pods log in with a pull secret"),
     ]
     if draft.get((SWITCH, "images")) == "private":

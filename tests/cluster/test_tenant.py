@@ -83,6 +83,7 @@ def test_a_team_needs_no_cluster_wide_right(
         preset.write_text(json.dumps({**PRESET, "pods": {"size": "small", "labels": {"team": "a"}}}))
         run("deploy", "--yes", "--timeout", "150s", *charts)
         assert plane.request("GET", "/api/v1/namespaces/team-records/configmaps/bevel-tui-team")
+        run("deploy", "--yes", *charts)
         run("check")
         assert "0 root problems" in run("diagnose")
         run("destroy", "--yes", "--purge-data")

@@ -30,6 +30,9 @@ async def test_applied_roles_give_all_missing_rights(tmp_path: Path) -> None:
         assert kinds == ["Namespace", "Role", "RoleBinding"]
         async with await KubeClient.connect(context, str(owner_file)) as owner:
             for obj in objects:
+                await owner.apply({**obj, "rules": obj["rules"][1:]} if "rules" in obj else obj, manager="kubectl")
+            # these roles replace the incomplete ones
+            for obj in yaml.safe_load_all((await find_missing_roles(network, options))[network.clusters[0].name]):
                 await owner.apply(obj, manager="kubectl")
         assert await find_missing_roles(network, options) == {}
         assert await find_missing_roles(network, RunOptions(kubeconfig=str(owner_file), journal=False)) == {}
