@@ -116,7 +116,8 @@ def _refuse_source_folders(network: Network) -> None:
         raise BevelError(
             Code.USAGE,
             f"An export builds no image, but {builds[0].subject} names a source folder.",
-            remedy="Build and push the image in your pipeline, and replace `source` by `external: {image: IMAGE}`.",
+            remedy="Build and push the image in your pipeline. In the chaincode, replace `source` and `registry` by "
+            "`external: {image: IMAGE}`. See docs/chaincode.md#your-own-image.",
         )
 
 

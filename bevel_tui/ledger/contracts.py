@@ -16,7 +16,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.entry_points import deploy
 from bevel_tui.ledger.access import ClusterLedger
 from bevel_tui.ledger.read_ledger import open_ledger
-from bevel_tui.network import load
+from bevel_tui.network import load, rules
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.platforms.common.ledger_access import LedgerUnreadable
@@ -32,6 +32,7 @@ from bevel_tui.records.contracts import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, ReleaseApplied, RunFinished
+from bevel_tui.records.preset_problem import format_path, printable
 
 #: fields of a request that only some platforms use, with their options
 _OPTIONS = {
@@ -54,8 +55,22 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     """The network with this contract, or None if its presets do not describe contracts. Raises BevelError."""
     changed = _find_module(network, source).add_to_preset(network, source, preset_folder)
     if changed is not None:
+        _refuse_new_errors(network, changed)
         load.parse(dump(changed), source="the preset with this contract")
     return changed
+
+
+def _refuse_new_errors(network: Network, changed: Network) -> None:
+    """Name the fields, but no lines: the user has not written them. Raises BevelError(USAGE)."""
+    former_problems = rules.problems(network)
+    errors = [one for one in rules.problems(changed) if one.severity == "error" and one not in former_problems]
+    if errors:
+        raise BevelError(
+            Code.USAGE,
+            f"The contract does not fit network {network.name}.",
+            details=tuple(f"{format_path(error.path)}: {printable(error.message, 2000)}" for error in errors),
+            remedy="Correct the options, or the file that they name. The preset and the clusters are unchanged.",
+        )
 
 
 async def deploy_contract(

@@ -33,6 +33,13 @@ SOURCE = api.ContractSource(path=COMPILED, name="assets")
 CREATE = api.ContractCall(contract="assets", function="CreateAsset", arguments=("a1", "blue", "5"))
 
 
+def shrink_preset(folder, name, more=""):
+    """The path of a shipped preset's copy with one validator."""
+    preset = folder / "network.yaml"
+    preset.write_text((ROOT / "presets" / f"{name}.yaml").read_text().replace("validators: 4", "validators: 1") + more)
+    return str(preset)
+
+
 async def wait_for_text(pilot, *texts):
     deadline = time.monotonic() + 240
     while not all(text in picture(pilot.app) for text in texts):
@@ -42,11 +49,7 @@ async def wait_for_text(pilot, *texts):
 
 @pytest.mark.sandbox
 async def test_network_with_a_token_serves_screens_and_client(tmp_path):
-    preset = tmp_path / "network.yaml"
-    preset.write_text(
-        (ROOT / "presets" / "besu-two-clusters.yaml").read_text() + "probe: {timeout: 30}\nexposure: {rpc: token}\n"
-    )
-    network = api.load(str(preset))
+    network = api.load(shrink_preset(tmp_path, "besu-two-clusters", "probe: {timeout: 30}\nexposure: {rpc: token}\n"))
     async with run_sandbox(tmp_path, "bevel-east", "bevel-west", speed=20.0) as box:
         kubeconfig = str(box.kubeconfig)
         options = api.RunOptions(kubeconfig=kubeconfig)
@@ -77,7 +80,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
 
 @pytest.mark.sandbox
 async def test_node_without_gateway_takes_contracts_and_runs_no_code(tmp_path):
-    async with rehearsal(tmp_path, "quorum-one-cluster", speed=20.0) as run:
+    async with rehearsal(tmp_path, shrink_preset(tmp_path, "quorum-one-cluster"), speed=20.0) as run:
         await run.run(seconds=300.0)
         kubeconfig = str(run.box.kubeconfig)
         deployed = await api.deploy_contract(run.network, SOURCE, api.RunOptions(kubeconfig=kubeconfig))
@@ -89,7 +92,7 @@ async def test_node_without_gateway_takes_contracts_and_runs_no_code(tmp_path):
 
         world = run.box.world
         node = component_behind(
-            world, world.sites[run.contexts["east"]], "supplychain-quo", "quorum-node-validator-1", 8545
+            world, world.sites[run.contexts["east"]], "supplychain-quo", "quorum-node-validator-0", 8545
         )
 
         def call(method, *params):

@@ -211,7 +211,15 @@ def test_contract_deploy_keeps_the_entry_of_a_folder(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "fields", [{"name": "bonds"}, {"name": "No Name"}, {"policy": "all"}, {"collections": Path("missing.json")}]
+    "fields",
+    [
+        {"name": "bonds"},
+        {"name": "No Name"},
+        {"policy": "all"},
+        {"policy": "OR('OneMSP.peer')"},
+        {"channel": "other"},
+        {"collections": Path("missing.json")},
+    ],
 )
 def test_contract_deploy_refuses_wrong_options(tmp_path: Path, fields: dict[str, Any]) -> None:
     network = load.load(write_preset(tmp_path, GO))

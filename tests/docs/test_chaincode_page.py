@@ -14,9 +14,10 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.cli import main
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
-from bevel_tui.records.contracts import ContractCall, ContractSource
+from bevel_tui.records.contracts import ContractCall
 from bevel_tui.records.errors import BevelError, Code
 from tests.docs.pages import commands
 from tests.offline.attempts import guard_environment
@@ -30,6 +31,7 @@ apiVersion: bevel-tui/v1
 kind: Network
 name: shop
 gateway: {type: none}
+probe: {pods: false}
 clusters: [{name: east, context: east}]
 organizations:
   - {name: supplychain, cluster: east, fabric: {orderers: 1}}
@@ -37,26 +39,42 @@ organizations:
 """
 
 
-async def type_command(line: str, folder: Path, kubeconfig: Path) -> str:
-    environment = {**os.environ, **guard_environment(), "KUBECONFIG": str(kubeconfig)}
-    arguments = (sys.executable, "-m", "bevel_tui", *shlex.split(line)[1:])
-    process = await asyncio.create_subprocess_exec(
-        *arguments, cwd=folder, env=environment, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT
-    )
-    output = (await process.communicate())[0].decode()
-    assert process.returncode == 0, f"{line}\n{output}"
+def run_here(arguments: list[str]) -> object:
+    with pytest.raises(SystemExit) as end:
+        main(None, arguments)
+    return end.value.code
+
+
+async def type_command(line: str, capfd: pytest.CaptureFixture[str]) -> str:
+    """A deployment handles signals, so it needs a process. Other commands save its start."""
+    arguments = shlex.split(line)[1:]
+    if "deploy" in arguments:
+        environment = {**os.environ, **guard_environment()}
+        process = await asyncio.create_subprocess_exec(sys.executable, "-m", "bevel_tui", *arguments, env=environment)
+        code: object = await process.wait()
+    else:
+        code = await asyncio.to_thread(run_here, arguments)
+    output = "".join(capfd.readouterr())
+    assert code == 0, f"{line}\n{output}"
     return output
 
 
-async def test_a_folder_is_deployed_called_and_changed(tmp_path: Path) -> None:
+async def test_a_folder_is_deployed_called_and_changed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
     source, preset = tmp_path / "assets", tmp_path / "net.yaml"
+    monkeypatch.chdir(tmp_path)
     source.mkdir()
     (source / "go.mod").write_text("module assets\n")
     (source / "main.go").write_text("package main\n")
+    indexes = source / "META-INF/statedb/couchdb/indexes"
+    indexes.mkdir(parents=True)
+    (indexes / "size.json").write_text('{"index": {"fields": ["size"]}}')
     (tmp_path / "price.txt").write_text("4711")
     preset.write_text(re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.DOTALL)[0] + REST)
     async with running(tmp_path, "east") as box:
-        outputs = [await type_command(command.text, tmp_path, box.kubeconfig) for command in commands(PAGE)]
+        monkeypatch.setenv("KUBECONFIG", str(box.kubeconfig))
+        outputs = [await type_command(command.text, capfd) for command in commands(PAGE)]
         assert all("sandbox" in output for output in outputs[:4]), "each result says that no code ran"
         channels = box.world.ledger(Ledgers).channels
         assert channels["trade"].batch == {"timeout": "500ms", "max_message_count": 50}
@@ -91,9 +109,13 @@ async def test_a_folder_is_deployed_called_and_changed(tmp_path: Path) -> None:
         assert (await api.invoke_contract(network, ContractCall(), kubeconfig=kubeconfig)).block == height + 2
 
         (source / "main.go").write_text("package main\n// changed\n")
-        preset.write_text(preset.read_text().replace("500ms", "1s"))
-        deployed = await api.deploy_contract(api.load(str(preset)), ContractSource(path=source), options)
+        preset.write_text(preset.read_text().replace("500ms", "1s").replace("example.com/team", "example.com/old"))
+        (deployment,) = (one.text for one in commands(PAGE.with_name("applications.md")) if "--registry" in one.text)
+        output = await type_command(deployment.replace("my-network.yaml", preset.name), capfd)
         second = channels["audit"].committed["assets"]
-        assert (second.sequence, deployed.details["sequence"], deployed.details["version"]) == (2, "2", second.version)
+        assert second.sequence == 2
         assert second.version != first.version
+        assert re.search(rf"^version +{second.version}\nsequence +2$", output, re.MULTILINE)
         assert channels["trade"].batch["timeout"] == "1s"
+        assert "example.com/team" in preset.read_text()
+        assert "indexes" not in preset.read_text()

@@ -30,7 +30,7 @@ NOT_HERE = {
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
     r"\.venv/bin/python client\.py": "the environment is not installed: tests/contracts/test_sandbox.py runs both commands",
     r"solc ": "a compiler: the stage has its output",
-    r"bevel-tui contract .*--registry": "a Fabric network and an image builder, and Besu's network is deployed here",
+    r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
     r"bevel-tui adopt ": "a network that others deployed: tests/adopt deploys some",
     r"sudo cp /etc/rancher": "k3s's own file, and root",
     r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
