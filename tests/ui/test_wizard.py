@@ -218,7 +218,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         assert app.focused is field and field.value == "a b"  # more settings and fewer; whoever types goes on typing
         field.value = ""
         await press(pilot, "tab")
-        assert (field.value, field.placeholder) == ("", "26.8.0")  # what is left empty is the proposal again
+        assert (field.value, field.placeholder) == ("", "26.10.2")  # what is left empty is the proposal again
         await press(pilot, "ctrl+n")
         domain = app.screen.query_one("#field-clusters-1-domain", Input)
         before = domain.value

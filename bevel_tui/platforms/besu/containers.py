@@ -1,14 +1,20 @@
 """The containers of Besu's charts with the current defaults: maintained images, any user id, and a readiness probe.
 
 The charts run all Jobs in an image of Bevel's former organization, which exists for amd64 only. The Jobs that make keys
-run in the image of Node.js instead, with `create_keys.js` in the place of quorum-genesis-tool. Tessera's charts stay as they are.
+run in the image of Node.js instead, with `create_keys.js` in the place of quorum-genesis-tool. Tessera keeps its images.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.platforms.common.container_changes import BEVEL_ALPINE, WITH_TOOLS, ContainerChange, change_containers
+from bevel_tui.platforms.common.container_changes import (
+    BEVEL_ALPINE,
+    TOOLS_IMAGE,
+    WITH_TOOLS,
+    ContainerChange,
+    change_containers,
+)
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.version_facts import read_image
 from bevel_tui.platforms.ethereum import rpc_interfaces
@@ -23,6 +29,12 @@ _READINESS = {
     "periodSeconds": 2,
     "timeoutSeconds": 5,
     "failureThreshold": 15,
+}
+#: CRI-O refuses the chart's short names, and its busybox has no tag [besu-tessera-node/values.yaml]
+_TESSERA = {
+    "tessera": ContainerChange(image="docker.io/quorumengineering/tessera:23.4.0"),
+    "mysql-db": ContainerChange(image="docker.io/mysql/mysql-server:8.0.32"),
+    "mysql-init": ContainerChange(image=TOOLS_IMAGE),
 }
 
 
@@ -41,7 +53,7 @@ def change_genesis_containers(step: ReleaseStep) -> ReleaseStep:
     return change_containers(replace(step, patches=(*step.patches, *([OWN_KEY_TOOL] if is_founder else []))), changes)
 
 
-def change_node_containers(step: ReleaseStep) -> ReleaseStep:
+def change_node_containers(step: ReleaseStep, *, has_tessera: bool) -> ReleaseStep:
     """A node's release with the current containers."""
     name = full_name(step.chart, step.release)
     changes = {
@@ -50,5 +62,6 @@ def change_node_containers(step: ReleaseStep) -> ReleaseStep:
         f"{step.release}-besu": ContainerChange(readiness=_READINESS),
         "volume-permission-besu": ContainerChange(is_removed=True),
         rpc_interfaces.CONTAINER: ContainerChange(image=read_image("node")),
+        **(_TESSERA if has_tessera else {}),
     }
     return change_containers(replace(step, patches=(*step.patches, OWN_KEY_TOOL, UNREADY_ADDRESSES)), changes)

@@ -103,9 +103,12 @@ class _Planner(EthereumPlanner):
         return containers.change_genesis_containers(step) if self.network.has_current_defaults else step
 
     def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
-        patches = versions.list_patches(self.network, self.founding, has_tessera=has_tessera(self.network, release))
+        is_private = has_tessera(self.network, release)
+        patches = versions.list_patches(self.network, self.founding, has_tessera=is_private)
         step = replace(step, patches=(*step.patches, *patches, *([PEER_FILTER] if self.besu.node_allowlist else [])))
-        return containers.change_node_containers(step) if self.network.has_current_defaults else step
+        if not self.network.has_current_defaults:
+            return step
+        return containers.change_node_containers(step, has_tessera=is_private)
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
         """All earlier forms had the chart's CPU limit and Besu's interval for retries. Neither is a reason to restart a node."""

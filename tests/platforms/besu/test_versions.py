@@ -32,7 +32,7 @@ def list_version_patches(step: ReleaseStep) -> set[str]:
 @pytest.mark.parametrize(
     ("settings", "version", "fork"),
     [
-        ({}, "26.8.0", "osaka"),
+        ({}, "26.10.2", "osaka"),
         ({"consensus": "clique"}, "26.2.0", "london"),
         ({"transaction_manager": "tessera"}, "25.5.0", "london"),
         ({"transaction_manager": "tessera", "consensus": "clique"}, "25.5.0", "london"),
@@ -87,17 +87,25 @@ def test_another_genesis_setting_needs_a_new_ledger(field: str, value: Any) -> N
     assert (found.path, found.kind) == (f"platform.{field}", "found")
 
 
-def test_new_pods_use_only_maintained_images_with_fixed_tags() -> None:
-    steps = [
-        step for step in build(besu("none", platform={"node_allowlist": True})).steps if isinstance(step, ReleaseStep)
-    ]
+def list_images(**settings: Any) -> set[str]:
+    steps = [step for step in build(besu("none", platform=settings)).steps if isinstance(step, ReleaseStep)]
     pods = [
         obj["spec"]["template"]["spec"]
         for step in steps
         for obj in manifests(step)
         if "template" in obj.get("spec", {})
     ]
-    images = {container["image"] for pod in pods for container in (*pod.get("initContainers", ()), *pod["containers"])}
+    return {container["image"] for pod in pods for container in (*pod.get("initContainers", ()), *pod["containers"])}
+
+
+def test_the_images_of_tessera_have_a_registry_and_tag() -> None:
+    images = list_images(transaction_manager="tessera")
+    assert "docker.io/quorumengineering/tessera:23.4.0" in images
+    assert all(image.startswith(("docker.io/", "ghcr.io/")) and ":" in image for image in images)
+
+
+def test_new_pods_use_only_maintained_images_with_fixed_tags() -> None:
+    images = list_images(node_allowlist=True)
     assert {image.partition(":")[0] for image in images} == {
         "docker.io/hyperledger/besu",
         "docker.io/library/node",
@@ -109,7 +117,8 @@ def test_new_pods_use_only_maintained_images_with_fixed_tags() -> None:
 @pytest.mark.parametrize(
     ("settings", "named_version"),
     [
-        ({"version": "23.10.2"}, "26.8.0"),
+        ({"version": "23.10.2"}, "26.10.2"),
+        ({"version": "26.8.0"}, "26.10.2"),
         ({"consensus": "clique"}, "26.2.0"),
         ({}, None),
         ({"version": "27.1.0"}, None),
