@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.deploy.install.rerun_jobs_without_output import replace_job
-from bevel_tui.deploy.losses import derived_objects, recover_deleted_secrets
+from bevel_tui.deploy.losses import derived_objects, mounted_objects
 from bevel_tui.deploy.run.returning_nodes import LostResults
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
@@ -69,7 +69,7 @@ async def find(ctx: RunContext) -> LostResults:
 
 
 async def find_repairs(ctx: RunContext, lost: LostResults) -> dict[str, str]:
-    """Return what the run repairs at releases that stay as they are: the Jobs in `lost`, which run again, and deleted keys
+    """Return what the run repairs at releases that stay as they are: the Jobs in `lost`, which run again, and deleted objects
     that a pod still has. By step, with the reason. Raises ApiError."""
     repairs = {
         name: f"Job {', '.join(jobs)} must run again because the volume that stored its result was lost"
@@ -79,8 +79,8 @@ async def find_repairs(ctx: RunContext, lost: LostResults) -> dict[str, str]:
         decision = ctx.decisions.get(step.id)
         if not isinstance(step, ReleaseStep) or decision is None or decision.action != "none" or decision.ready:
             continue
-        for secret in await recover_deleted_secrets.find_deleted(ctx.access(step), step):
-            repairs[step.id] = f"Secret {secret.ref.name} was deleted, and pod {secret.pod} still has its files"
+        for copy in await mounted_objects.find_deleted(ctx.access(step), step):
+            repairs[step.id] = f"{copy.ref.kind} {copy.ref.name} was deleted, and pod {copy.pod} still has its files"
         for derived in await derived_objects.find_derived_objects(ctx.access(step), ctx.network.platform.type, step):
             repairs[step.id] = (
                 f"{derived.ref.kind} {derived.ref.name} was deleted, and can be derived from {derived.source}"

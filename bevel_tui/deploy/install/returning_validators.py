@@ -15,7 +15,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters.node_roles import list_consensus_sets
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
-from bevel_tui.deploy.losses import lost_volumes, recover_deleted_secrets
+from bevel_tui.deploy.losses import lost_volumes, mounted_objects
 from bevel_tui.deploy.losses.derived_objects import create_derived_objects
 from bevel_tui.deploy.probe.check_step import choose_retry_time
 from bevel_tui.deploy.run.returning_nodes import ReturningValidators
@@ -87,10 +87,10 @@ def _accept_lost_keys(ctx: RunContext) -> None:
 async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     """Wait until the validators before `step` have the ledger. Return None then, or else the result of the step.
 
-    Deleted keys that a running pod still has are created again first.
+    Deleted objects that a running pod still has are created again first.
     """
     if ctx.decisions[step.id].action == "none":
-        await recover_deleted_secrets.create_deleted(ctx, step)
+        await mounted_objects.create_deleted(ctx, step)
     await create_derived_objects(ctx, step)
     if ctx.schedule.returning is not None and ctx.schedule.returning.forgotten is not None:
         ended = await reset_raft_leader.restart_other_nodes(ctx, ctx.schedule.returning.forgotten, step)

@@ -16,7 +16,7 @@ from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import cluster_identities, fingerprints, interrupted_checks, recorded_state
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
-from bevel_tui.deploy.losses import derived_objects, recover_deleted_secrets
+from bevel_tui.deploy.losses import derived_objects, mounted_objects
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.kube.readiness import is_being_deleted, judge_readiness
@@ -187,7 +187,7 @@ async def _examine_organization(
     lost_keys = []
     known_secrets = None if is_complete else await _recall_secrets(run, organization)
     for key in await _find_lost_keys(access, namespace, name, steps, record, known_secrets):
-        if key.is_installed and await recover_deleted_secrets.find(access, key.secret) is not None:
+        if key.is_installed and await mounted_objects.find_mounted(access, key.secret) is not None:
             continue  # the deployment creates it again
         secret = key.secret.ref.name
         lost = describe(f"Secret {secret} is", f"lacks Secret {secret}", permission)
