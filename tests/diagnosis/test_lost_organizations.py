@@ -122,3 +122,13 @@ def test_a_network_without_releases_is_an_error() -> None:
     (found,) = findings(snapshot(created=()))
     assert found.severity == "error"
     assert "restore the backup first" in found.remedy
+
+
+@pytest.mark.parametrize(("claim", "severity"), [("data-second-0", "error"), ("data-other-0", "warning")])
+def test_an_uninstalled_node_that_has_run_is_an_error(claim: str, severity: str) -> None:
+    seen = snapshot(created=("alpha", "beta"), installed=("alpha", "beta"))
+    second = replace(step("alpha"), id="second", release="second", renders=("StatefulSet/alpha-bes/second",))
+    network, cluster = seen.networks[0], seen.clusters[0]
+    objects = {**cluster.objects, "PersistentVolumeClaim": (obj(claim, "alpha-bes"),)}
+    seen = Snapshot(NOW, (replace(cluster, objects=objects),), (replace(network, steps=(*network.steps, second)),))
+    assert [one.severity for one in findings(seen) if one.code == "HELM-MISSING"] == [severity]

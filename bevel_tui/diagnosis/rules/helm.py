@@ -22,7 +22,7 @@ from bevel_tui.diagnosis.rules.not_yet_created import (
 )
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, find_condition, get_name, get_status
+from bevel_tui.records.objects import Object, find_condition, get_name, get_namespace, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedStep, ReleaseState, Snapshot
 
 #: seconds after which a pending operation counts as interrupted (ten minutes, as in the engine's repair table)
@@ -97,7 +97,7 @@ def _waited_for(release: ReleaseState) -> Iterator[str]:
 
 def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     """Report HELM-MISSING if releases of a plan are missing and no deployment is running: an error for each organization
-    that has lost its keys, too, and a warning once per cluster for the others."""
+    that has lost its keys, too, and one finding per cluster for the others. That is a warning if they have never run."""
     for network in snapshot.networks:
         refusals = _list_refusals(snapshot, network)
         yield from (_refusal_finding(snapshot, network, refusal) for refusal in refusals)
@@ -128,13 +128,17 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
                 if candidate and is_gone(snapshot, network, candidate)
             ]
             remedy, command = "Deploy again to resume the deployment.", bevel_tui_command(network.name)
+            has_stopped = stopped & {s.organization for s in missing}
+            was_removed = any(_has_claims(cluster, s) for s in missing)
+            if was_removed:
+                remedy = "Deploy again. The nodes continue with their volumes."
             if lost_here:  # the record that the command reads may be lost, too
                 remedy = f"Restore the backup of {' and '.join(lost_here)}, then deploy."
                 command = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
             elif vanished_organizations:
                 remedy += f" If {' or '.join(vanished_organizations)} was in use, restore the backup first."
                 command = bevel_tui_command(network.name, "plan --diff ")
-            elif stopped & {s.organization for s in missing}:  # a deployment may be refused, and the plan says why
+            elif has_stopped:  # a deployment may be refused, and the plan says why
                 command = bevel_tui_command(network.name, "plan --diff ")
             yield make_finding(
                 "HELM-MISSING",
@@ -147,10 +151,15 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
                 where=first.namespace,
                 command=command,
                 evidence=(release_list,),
-                severity="error"
-                if stopped & {s.organization for s in missing} or not has_releases(snapshot, network)
-                else None,
+                severity="error" if has_stopped or was_removed or not has_releases(snapshot, network) else None,
             )
+
+
+def _has_claims(cluster: ClusterSnapshot, step: PlannedStep) -> bool:
+    """Whether a StatefulSet of a release has left volumes, which shows that its node has run."""
+    endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
+    claims = cluster.of("PersistentVolumeClaim")
+    return any(get_namespace(claim) == step.namespace and get_name(claim).endswith(endings) for claim in claims)
 
 
 def _list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
@@ -405,6 +414,7 @@ def _deleted_result(
         f"{kind} {object_name} of {step.organization} was deleted. {creator_kind} {get_name(obj)} created it for release "
         f"{step.release}.",
         "Restore the organization's backup, which recreates only what is missing. "
+        "Without a backup, deploy while a running pod still mounts the object. "
         f"{'Do not run the Job again' if creator_kind == 'Job' else 'Do not restart its pods'}, because doing so may create another key.",
         command="bevel-tui restore FILE --key KEY-FILE --context CONTEXT",
         evidence=(f"{kind} {object_name} is missing",),
