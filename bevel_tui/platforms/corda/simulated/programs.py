@@ -358,10 +358,10 @@ async def logs(context: PodContext) -> None:
 async def store_keys(context: PodContext) -> None:
     """Write the key stores into the node's Secret."""
     await vault_token(context)
-    stores = {
-        name: key_store(name=f"{context.release}{name}") for name in ("nodekeystore", "sslkeystore", "truststore")
-    }
-    await context.merge("Secret", f"{context.release}-certs", {f"{name}.jks": data for name, data in stores.items()})
+    secret = f"{context.release}-certs"
+    key = (await context.read("Secret", secret, quiet=True) or {}).get("node.key", b"").hex()
+    stores = {name: key_store(name=f"{secret}{name}{key}") for name in ("nodekeystore", "sslkeystore", "truststore")}
+    await context.merge("Secret", secret, {f"{name}.jks": data for name, data in stores.items()})
 
 
 async def print_node_info(context: PodContext) -> None:
