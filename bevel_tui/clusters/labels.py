@@ -22,6 +22,8 @@ TAKEN_OVER = "bevel-tui.dev/taken-over"
 CLOSED = "bevel-tui.dev/closed"
 #: on the Helm record of a release that was planned with the current defaults; the value is their year
 DEFAULTS = "bevel-tui.dev/defaults"
+#: on what the commands for contracts create in an organization's namespace, which no step of a plan knows
+FOR_CONTRACTS = "bevel-tui.dev/for-contracts"
 #: annotation on a CustomResourceDefinition that is being deleted: time of the last change that triggers the API server
 REMINDED = "bevel-tui.dev/reminded"
 #: annotation on what a restore has created: time of the backup (RFC 3339). Records without it are newer

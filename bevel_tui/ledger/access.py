@@ -12,7 +12,7 @@ from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connect_clusters import cluster_error, simulation_of
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.interfaces import Cluster, PlanLike
-from bevel_tui.clusters.labels import network_labels
+from bevel_tui.clusters.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.deploy.dns.addresses import locate_endpoints
@@ -170,5 +170,5 @@ class ClusterLedger(ClusterPods):
             raise cluster_error(client, error) from None
 
     def _add_labels(self, obj: Object) -> Object:
-        labels = {**network_labels(self._network.name), **get_labels(obj)}
+        labels = {**network_labels(self._network.name), FOR_CONTRACTS: "true", **get_labels(obj)}
         return {**obj, "metadata": {**obj["metadata"], "labels": labels}}

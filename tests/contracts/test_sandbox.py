@@ -15,9 +15,13 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.cli.connect import write_files
+from bevel_tui.clusters.labels import FOR_CONTRACTS, MANAGED_BY
+from bevel_tui.kube.client import KubeClient
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.ethereum.account_libraries import Account
 from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.service_backends import component_behind
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.run_screen import DeployScreen
@@ -33,13 +37,6 @@ SOURCE = api.ContractSource(path=COMPILED, name="assets")
 CREATE = api.ContractCall(contract="assets", function="CreateAsset", arguments=("a1", "blue", "5"))
 
 
-def shrink_preset(folder, name, more=""):
-    """The path of a shipped preset's copy with one validator."""
-    preset = folder / "network.yaml"
-    preset.write_text((ROOT / "presets" / f"{name}.yaml").read_text().replace("validators: 4", "validators: 1") + more)
-    return str(preset)
-
-
 async def wait_for_text(pilot, *texts):
     deadline = time.monotonic() + 240
     while not all(text in picture(pilot.app) for text in texts):
@@ -49,7 +46,10 @@ async def wait_for_text(pilot, *texts):
 
 @pytest.mark.sandbox
 async def test_network_with_a_token_serves_screens_and_client(tmp_path):
-    network = api.load(shrink_preset(tmp_path, "besu-two-clusters", "probe: {timeout: 30}\nexposure: {rpc: token}\n"))
+    preset = tmp_path / "network.yaml"
+    text = (ROOT / "presets" / "besu-two-clusters.yaml").read_text().replace("validators: 4", "validators: 1")
+    preset.write_text(text + "probe: {timeout: 30}\nexposure: {rpc: token}\n")
+    network = api.load(str(preset))
     async with run_sandbox(tmp_path, "bevel-east", "bevel-west", speed=20.0) as box:
         kubeconfig = str(box.kubeconfig)
         options = api.RunOptions(kubeconfig=kubeconfig)
@@ -69,18 +69,28 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
         assert list((tmp_path / "public").glob("*.key")) == []
         await write_files(network, tmp_path / "own", kubeconfig, identity="carrier")
         assert stat.S_IMODE((tmp_path / "own" / "carrier.key").stat().st_mode) == 0o600
-        if importlib.util.find_spec("web3") is None:
-            pytest.skip("the client needs web3: pip install -e .[edge]")
-        for arguments in ((), ("assets", "CreateAsset", "a2", "red", "7")):
+        has_web3 = importlib.util.find_spec("web3") is not None
+        for arguments in ((), ("assets", "CreateAsset", "a2", "red", "7")) if has_web3 else ():
             client = await asyncio.create_subprocess_exec(
                 sys.executable, tmp_path / "own" / "client.py", *arguments, env={**os.environ, **guard_environment()}
             )
             assert await client.wait() == 0
 
+        async with await KubeClient.connect("bevel-east", kubeconfig) as east:
+            namespace = ObjectRef("v1", "Namespace", namespace_of(network, network.organizations[0]))
+            await east.patch(namespace, {"metadata": {"labels": {MANAGED_BY: "cluster-owner"}}})
+            assert await east.list("v1", "Secret", namespace.name, labels=FOR_CONTRACTS)
+            events = [event async for event in api.destroy(network, replace(options, purge_data=True))]
+            assert (events[-1].exit_code, await east.get(namespace) is not None) == (0, True)
+            for kind in ("Secret", "ConfigMap"):
+                assert not await east.list("v1", kind, namespace.name, labels=FOR_CONTRACTS)
+    if not has_web3:
+        pytest.skip("the client needs web3: pip install -e .[edge]")
+
 
 @pytest.mark.sandbox
 async def test_node_without_gateway_takes_contracts_and_runs_no_code(tmp_path):
-    async with rehearsal(tmp_path, shrink_preset(tmp_path, "quorum-one-cluster"), speed=20.0) as run:
+    async with rehearsal(tmp_path, "quorum-one-cluster", speed=20.0) as run:
         await run.run(seconds=300.0)
         kubeconfig = str(run.box.kubeconfig)
         deployed = await api.deploy_contract(run.network, SOURCE, api.RunOptions(kubeconfig=kubeconfig))

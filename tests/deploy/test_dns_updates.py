@@ -16,7 +16,7 @@ from bevel_tui.deploy.plan_diff import find_changes
 from bevel_tui.network.model import Network
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import EVENTS
-from bevel_tui.records.steps import DnsStep, DnsUpdate, SecretValue
+from bevel_tui.records.steps import AddressStep, DnsStep, DnsUpdate, SecretValue
 
 pytestmark = pytest.mark.looptime(start=0)
 
@@ -58,6 +58,14 @@ async def test_written_once_and_withdrawn_before_the_gateway(updating: Any) -> N
     told = "\n".join(EVENTS.dump_json(event).decode() for event in (*events, *again, *gone))
     assert KEY not in told
     assert "TEST_TSIG" not in updating.environ, "Helm's processes do not get it"
+
+
+async def test_records_of_a_stated_address_are_withdrawn(updating: Any) -> None:
+    steps = [replace(s, address="192.0.2.77") if isinstance(s, AddressStep) else s for s in updating.plan.steps]
+    updating.plan = replace(updating.plan, steps=tuple(steps))
+    await updating.run()
+    await updating.run("destroy")
+    assert updating.reach.updates == [(verb, DOMAIN, ("192.0.2.77",), KEY) for verb in ("publish", "withdraw")]
 
 
 async def test_silent_server_is_retried_and_a_refusal_reported(updating: Any) -> None:

@@ -11,10 +11,10 @@ from __future__ import annotations
 import asyncio
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.dns import external_dns
-from bevel_tui.deploy.dns import external_dns as externaldns
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.kube.client import ApiError
@@ -35,8 +35,8 @@ async def has_dns_records(run: Run, step: DnsStep, access: Access) -> bool:
     """Whether there are records to remove. If the name server cannot be queried, returns True. Raises ApiError."""
     reach = run.backends.reach(run.network, run.options)
     if step.update is None:
-        ref = _find_service(run, step)
-        service = await access.client.get(ref) if ref is not None else None
+        gateway = _find_gateway(run, step)
+        service = await access.client.get(gateway.service) if gateway is not None else None
         if service is None:
             return False
         announced = len(external_dns.find_missing_names(step, service)) < len(external_dns.names_of(step))
@@ -47,22 +47,19 @@ async def has_dns_records(run: Run, step: DnsStep, access: Access) -> bool:
         return True
 
 
-def _find_service(run: Run, step: DnsStep) -> ObjectRef | None:
-    """Return the gateway's Service for the step's domain."""
-    steps = (
-        s
-        for s in (*run.plan.steps, *run.history.former_steps)
-        if isinstance(s, AddressStep) and s.cluster == step.cluster
-    )
-    return next((s.service for s in steps), None)
+def _find_gateway(run: Run, step: DnsStep) -> AddressStep | None:
+    """Return the step of the gateway to which the domain leads."""
+    steps = (*run.plan.steps, *run.history.former_steps)
+    return next((s for s in steps if isinstance(s, AddressStep) and s.cluster == step.cluster), None)
 
 
 async def withdraw_records(run: Run, step: DnsStep, access: Access, cancel: Cancellation) -> Result:
     """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
-    ref = _find_service(run, step)
-    service = await access.client.get(ref) if ref is not None else None
+    gateway = _find_gateway(run, step)
+    service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     if step.update is None:
+        ref = gateway.service if gateway is not None else None
         return await _remove_by_external_dns(run, step, access, ref, gateway_addresses, cancel)
     secrets = Secrets.resolve([step])
     run.emit.hide(secrets.values())
@@ -91,7 +88,7 @@ async def _remove_by_external_dns(
     has_changed, obstacle = False, None
     try:
         has_changed = ref is not None and await external_dns.unannounce(access, step, ref)
-        obstacle = await externaldns.find_obstacle(access, step.domain)
+        obstacle = await external_dns.find_obstacle(access, step.domain)
     except ApiError as error:
         if error.status != 403 or ref is None:
             raise

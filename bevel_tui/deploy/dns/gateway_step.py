@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import DONE, Result, skip_for
@@ -9,6 +11,7 @@ from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.network.rules.load_balancers import describe_ended_tls
 from bevel_tui.records.events import AddressKnown, Notice, StepWaiting
 from bevel_tui.records.objects import Object, get_annotations, get_spec
+from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import AddressStep
 
 #: seconds until a port that is missing on a Service with an address counts as an error
@@ -47,12 +50,22 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
                     "failed",
                     f"Service {step.service.namespace}/{step.service.name} does not expose "
                     f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}.",
-                    "Add the missing ports to the Service, and open them in any firewalls in front of it. "
-                    "Gateways installed by bevel-tui expose these ports automatically.",
+                    _advise_ports(ctx.access(step).context, step, missing),
                 )
             seconds_left -= 1.0
         await board.changed(stamp, 1.0)
     return Result("cancelled", "stopped while waiting for an address")
+
+
+def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> str:
+    additions = [
+        {"op": "add", "path": "/spec/ports/-", "value": {"name": f"tcp-{port}", "port": port}} for port in missing
+    ]
+    patch = quoted(json.dumps(additions, separators=(",", ":")))
+    return (
+        "Open the missing ports in any firewalls, and add them to the gateway's own configuration. Or add them to the Service: "
+        f"{kubectl(context, step.service.namespace)} patch service {step.service.name} --type json --patch {patch}"
+    )
 
 
 def _has_failed(ctx: RunContext, step: str) -> bool:

@@ -16,11 +16,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable, Mapping
+from typing import Literal
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.labels import HOME, MANAGED_BY, US, is_ours
+from bevel_tui.clusters.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
@@ -43,7 +44,7 @@ from bevel_tui.deploy.run.network_records import records_id, refuse_changed_reco
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.helm.driver import HelmDriver, Operation, Outcome
-from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.kube.guarded_client import may_identify_ledger
 from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import Code
@@ -418,13 +419,25 @@ class Removal:
             return Result("unchanged", "stays: it contains releases installed by another program")
         ref = ObjectRef("v1", "Namespace", str(step.namespace))
         existing_namespace = await access.client.get(ref) if self.permit.allows("delete", step.id) else None
-        if existing_namespace is None or not is_ours(existing_namespace, self.run.plan.network_name):
+        if existing_namespace is None:
             return Result("unchanged")
+        if not is_ours(existing_namespace, self.run.plan.network_name):
+            return await self._delete_contract_objects(step, access)
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
         self._report_wait(step, ref)
         if not await self.cancel.unless_stopped(until_gone(access.client, ref)):
             return Result("cancelled", "stopped while the namespace was being deleted")
         return Result("ok")
+
+    async def _delete_contract_objects(self, step: NamespaceStep, access: Access) -> Result:
+        """Delete the signing account and the records of contracts from a namespace that stays."""
+        labels = f"{FOR_CONTRACTS},{NETWORK}={self.run.plan.network_name}"
+        outcome: Literal["ok", "unchanged"] = "unchanged"
+        for kind in ("Secret", "ConfigMap"):
+            for obj in await access.client.list("v1", kind, step.namespace, labels=labels):
+                await access.client.delete(ref_of(obj))
+                outcome = "ok"
+        return Result(outcome)
 
     def _report_wait(self, step: Step, *refs: ObjectRef) -> None:
         waiting_for = tuple(f"{ref.kind} {ref.name} to be deleted" for ref in refs)
