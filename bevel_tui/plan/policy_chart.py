@@ -49,16 +49,17 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
         values: dict[str, Any] = {}
         if is_enabled(network, cluster, "network_policy"):
             values["ingress"] = list(_list_ingress_rules(network, organization, own_releases, gateways.get(cluster)))
-        has_voter_nodes = len(voter_ids) >= fewest_nodes and any(step.id in voter_ids for step in own_releases)
-        if has_voter_nodes and is_enabled(network, cluster, "disruption_budget"):
-            values["budget"] = {"role": voter_role, "maxUnavailable": 1}
+        voter_count = sum(step.id in voter_ids for step in own_releases)
+        if voter_count and len(voter_ids) >= fewest_nodes and is_enabled(network, cluster, "disruption_budget"):
+            # Each node is its own StatefulSet, so `maxUnavailable` would not count a node whose pod does not exist.
+            values["budget"] = {"role": voter_role, "minAvailable": voter_count - 1}
         if values and organization.state == "new":
             yield _build_step(network, organization, values)
 
 
 def lift_budget(step: ReleaseStep) -> ReleaseStep:
     """Return the release with a budget that permits every eviction."""
-    return replace(step, values={**step.values, "budget": {**step.values["budget"], "maxUnavailable": "100%"}})
+    return replace(step, values={**step.values, "budget": {**step.values["budget"], "minAvailable": 0}})
 
 
 def _build_step(network: Network, organization: Organization, values: dict[str, Any]) -> ReleaseStep:
@@ -139,7 +140,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     if "budget" in step.values:
         budget = {
             "selector": {"matchLabels": {NODE_ROLE: step.values["budget"]["role"]}},
-            "maxUnavailable": step.values["budget"]["maxUnavailable"],
+            "minAvailable": step.values["budget"]["minAvailable"],
             # a node that is not ready is no part of the quorum, and must not block a drain
             "unhealthyPodEvictionPolicy": "AlwaysAllow",
         }

@@ -71,7 +71,7 @@ async def test_one_small_node_gets_small_pods_and_no_strict_budget(tmp_path: Pat
         await client.create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "second"}})
         assert await deploy(make_fabric(3), running.kubeconfig) == {"ledger-policies"}
         (strict,) = await client.list("policy/v1", "PodDisruptionBudget", "one")
-    assert (lifted["spec"]["maxUnavailable"], strict["spec"]["maxUnavailable"]) == ("100%", 1)
+    assert (lifted["spec"]["minAvailable"], strict["spec"]["minAvailable"]) == (0, 2)
 
 
 async def test_restricting_running_nodes_warns_of_host_folders(tmp_path: Path) -> None:

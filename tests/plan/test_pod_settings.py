@@ -216,7 +216,7 @@ def test_one_budget_selects_exactly_the_quorum() -> None:
         if matches_selector(budget["spec"]["selector"], pod["metadata"]["labels"])
     ]
     assert sorted(selected) == [f"one/fabric-orderernode-orderer{number}" for number in (1, 2, 3)]
-    assert budget["spec"]["maxUnavailable"] == 1
+    assert budget["spec"]["minAvailable"] == 2
     alone = [{"name": "one", "cluster": "east", "fabric": {"orderers": 1, "peers": 1}}]
     assert not find_objects(make_network(organizations=alone), "PodDisruptionBudget")
     assert not find_objects(make_network(pods={"disruption_budget": False}), "PodDisruptionBudget")
