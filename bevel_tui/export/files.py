@@ -95,7 +95,7 @@ def write_export(
             )
             count += 1
         for chart, tree in charts.items():
-            for path, content in run_at_upgrades(tree).items():
+            for path, content in omit_aggregated_rules(run_at_upgrades(tree)).items():
                 _write_file(folder / chart / path, content)
                 count += 1
     except OSError as exc:
@@ -131,3 +131,15 @@ def run_at_upgrades(chart: Mapping[str, bytes]) -> Tree:
         path: _INSTALL_HOOK.sub(r"\1\2-install,\2-upgrade", text).encode() for path, text in templates(chart).items()
     }
     return {**chart, **changed_templates}
+
+
+_EMPTY_RULES = re.compile(r"^(aggregationRule:\n(?: .*\n)+)rules: \[\]\n", re.MULTILINE)
+
+
+def omit_aggregated_rules(chart: Mapping[str, bytes]) -> Tree:
+    """Return the chart without the empty `rules` of aggregated ClusterRoles.
+
+    Kubernetes fills that field and then owns it, so every later server-side apply of Helm 4 would end in a conflict
+    [emissary-ingress: templates/rbac.yaml].
+    """
+    return {**chart, **{path: _EMPTY_RULES.sub(r"\1", text).encode() for path, text in templates(chart).items()}}

@@ -56,3 +56,11 @@ def test_an_engine_needs_a_folder() -> None:
     found = CliRunner().invoke(cli, ["export", "--preset", "besu-one-cluster", "--format", "flux"])
     assert found.exit_code == 2
     assert "--to is missing" in found.output
+
+
+def test_an_aggregated_role_leaves_its_rules_to_kubernetes(tmp_path: Path) -> None:
+    aggregated = "kind: ClusterRole\naggregationRule:\n  clusterRoleSelectors:\n  - matchLabels: {a: b}\nrules: []\n"
+    chart = {"templates/roles.yaml": f"{aggregated}---\nkind: ClusterRole\nrules: []\n".encode()}
+    write_export(tmp_path / "out", {}, {"charts/x": chart}, force=False)
+    roles = yaml.safe_load_all((tmp_path / "out/charts/x/templates/roles.yaml").read_text())
+    assert [sorted(role) for role in roles] == [["aggregationRule", "kind"], ["kind", "rules"]]
