@@ -13,6 +13,7 @@ from tests.sequences.operator import PRESET, Operator
 _FOREIGN = ("Namespace", "ConfigMap", "Secret", "Service", "Deployment", "StorageClass")
 #: prefix of annotations that Kubernetes writes itself
 _CONTROLLERS = "deployment.kubernetes.io/"
+_NOT_DEPLOYED = re.compile(r"Nothing is deployed|No part of network \w+ is installed")
 #: a remedy whose first sentence names a loss
 _BEGINS_WITH_LOSS = re.compile(r"remedy[^:\n]*:(?:(?!\. )[^\n])*(?:--allow-destructive|--purge-data)")
 
@@ -161,7 +162,7 @@ class Judge:
         words = ", ".join(f"{name} {code}" for name, code in codes.items())
         if healthy and any(codes.values()):
             raise ViolationError("what was deployed is healthy and complete", words)
-        if "Nothing is deployed" in results["diagnose"].output and codes["plan"] != 2:  # after `destroy`
+        if _NOT_DEPLOYED.search(results["diagnose"].output) and codes["plan"] != 2:  # after `destroy`
             return
         if codes["plan"] and not codes["diagnose"] and self.operator.preset == self.operator.deployed:
             raise ViolationError("commands agree", words)

@@ -71,6 +71,8 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         goes_on_without = "that node cannot start again" in advice
         if goes_on_without and accepted == tried and _NEW_LEDGER in advice:  # the preset adds a node that needs the key
             accepted, goes_on_without = (_NEW_LEDGER,), False
+        if accepted and any("--forget-cluster" in option for option in (*tried, *accepted)):
+            accepted = tuple(dict.fromkeys((*tried, *accepted)))  # each refusal asks for one more option
         if accepted or await _readmit(operator, judge, advice):
             continue
         commands = list(dict.fromkeys([*remedies(result), *remedies(diagnosis)]))
