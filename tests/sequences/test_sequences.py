@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 #: sequences that found faults, or that must work in any case: platform, clusters, steps
 SEQUENCES = [
     ("besu", 1, "adopt/43,delete-object/57"),
-    ("besu", 1, "destroy/1"),
+    ("besu", 1, "follow-first-remedy/68,run-two-jobs/25,delete-object/32"),
     ("besu", 1, "kill-change/3"),
     ("besu", 1, "scale-to-zero/53"),
     ("besu", 1, "uninstall-release/1"),
@@ -23,7 +23,7 @@ SEQUENCES = [
     ("besu", 1, "backup/1,add-node/2,delete-namespace/3"),
     ("besu", 1, "restore-staging/46,delete-records/83,share-with-team/5"),
     ("besu", 1, "run-two-jobs/63,deploy-earlier-preset/1"),
-    ("corda", 1, "destroy/1"),
+    ("corda", 1, "backup/24,delete-keys/34,share-with-team/6"),
     ("corda", 1, "delete-keys/0"),
     ("corda", 1, "delete-keys/33"),
     ("corda-enterprise", 1, "upgrade/1,renew/1"),

@@ -224,7 +224,10 @@ async def _recall_secrets(run: Run, organization: Organization) -> set[str]:
     steps = [step for step in run.plan.steps if step.organization == organization.name]
     planned = {product.ref.name for step in steps if isinstance(step, ReleaseStep) for product in step.produces}
     planned |= {step.name for step in steps if isinstance(step, KeysStep)}
-    return planned & {name for fingerprint in known for name in fingerprints.list_secrets(fingerprint)}
+    proven = planned & {name for fingerprint in known for name in fingerprints.list_secrets(fingerprint)}
+    if proven and _has_records(run):  # a fingerprint has no passwords, but keys are written after theirs
+        proven |= {step.name for step in steps if isinstance(step, PasswordsStep) and step.protects_keys}
+    return proven
 
 
 def _has_same_subject(past: Past, organization: Organization) -> bool:
