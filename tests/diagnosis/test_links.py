@@ -298,3 +298,12 @@ def test_a_change_by_hand_follows_from_nothing() -> None:
     broken = replace(found, changed=(changed,), objects={**found.objects, "Node": (node(DiskPressure="True"),)})
     roots = diagnose(Snapshot(NOW, (broken,))).roots
     assert "CHANGED" in {finding.code for finding in roots}
+
+
+def test_a_rollback_also_deletes_the_pod_that_is_stuck() -> None:
+    changed = ChangedObject("StatefulSet", "org", "node", "node", 1, ("template.spec.containers[0].image",))
+    ready = {"conditions": [{"type": "Ready", "status": "True"}]}
+    statuses = {"node-0": {}, "node-1": ready, "other-0": {}}
+    pods = tuple({"metadata": {"name": name, "namespace": "org"}, "status": one} for name, one in statuses.items())
+    found = diagnose(Snapshot(NOW, (ClusterSnapshot("east", NOW, {"Pod": pods}, changed=(changed,)),))).findings
+    assert [str(one.command).rpartition(" delete pod ")[2] for one in found if one.code == "CHANGED"] == ["node-0"]

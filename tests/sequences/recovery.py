@@ -18,6 +18,7 @@ _ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$) (.*)$", re.MULTILINE)
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
 #: what ends a command inside a sentence
 _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows|brings)\b| \().*$")
+_ROLLS_BACK = re.compile(r" rollback | delete pod ")
 _READS = re.compile(
     r"kubectl .*\b(get|describe|logs|events)\b|bevel-tui (diagnose|check|plan|status|logs|dns|doctor|report)"
 )
@@ -95,7 +96,7 @@ async def _repair_adopted_releases(operator: Operator, judge: Judge) -> None:
     if all(organization.state == "new" for organization in operator.network.organizations):
         return
     diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET}")
-    rollbacks = [command for command in dict.fromkeys(remedies(diagnosis)) if " rollback " in command]
+    rollbacks = [command for command in dict.fromkeys(remedies(diagnosis)) if _ROLLS_BACK.search(command)]
     for command in rollbacks:
         await _follow(operator, judge, command)
     if rollbacks:
@@ -134,7 +135,7 @@ async def _readmit(operator: Operator, judge: Judge, advice: str) -> bool:
 
 def remedies(result: Result) -> list[str]:
     """The commands in the remedies that a command printed, in their order."""
-    advice = _ADVICE.findall(result.output)
+    advice = [part for text in _ADVICE.findall(result.output) for part in text.split(") && ")]
     return [_END.sub("", command).strip() for text in advice for command in _COMMAND.findall(text)]
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import Pending, advise_rollback, kubectl, make_finding
 from bevel_tui.diagnosis.object_fields import age, has_ended, list_mounted_objects
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import get_name, get_namespace, get_spec
+from bevel_tui.records.objects import get_name, get_namespace, get_spec, has_ready_condition
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
 
 #: units for times, by their length in seconds
@@ -23,9 +23,10 @@ def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Itera
             continue  # WL-ZERO reports it
         remedy, command = advise_rollback(change.release, change.namespace, change.revision)
         readers = _find_mounting_pods(snapshot, change.namespace, change.name) if change.kind == "ConfigMap" else []
-        if readers:
-            remedy += " Then restart the pods that read it."
-            command = f"({command}) && " + kubectl(change.namespace, f"delete pod {' '.join(readers)}")
+        pods = readers or _find_stuck_pods(snapshot, change)
+        if pods:
+            remedy += " Then restart the pods that read it." if readers else " Then delete its pods that are not ready."
+            command = f"({command}) && " + kubectl(change.namespace, f"delete pod {' '.join(pods)}")
         by = f" with {change.by}" if change.by else ""
         yield make_finding(
             "CHANGED",
@@ -51,6 +52,18 @@ def _describe_change(change: ChangedObject, path: str) -> str:
         return f"changed: {path}"
     old, new = change.values[path]
     return f"changed: {path} from {old or '(nothing)'} to {new or '(nothing)'}"
+
+
+def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
+    """The pods of a StatefulSet that keep a changed template after a rollback, because they are not ready."""
+    if change.kind != "StatefulSet" or not any(path.startswith("template.") for path in change.fields):
+        return []
+    return [
+        get_name(pod)
+        for pod in snapshot.of("Pod")
+        if (get_namespace(pod), get_name(pod).rpartition("-")[0]) == (change.namespace, change.name)
+        and not has_ready_condition(pod)
+    ]
 
 
 def _find_mounting_pods(snapshot: ClusterSnapshot, map_namespace: str, map_name: str) -> list[str]:
