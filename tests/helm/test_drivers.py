@@ -13,7 +13,6 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.helm import cli_driver as cli
 from bevel_tui.helm.child_process import child_environment, stop
 from bevel_tui.helm.choose_driver import choose
 from bevel_tui.helm.cli_driver import HelmCli
@@ -133,7 +132,7 @@ def test_the_environment_of_children(tmp_path: Path) -> None:
 async def test_a_helm_that_does_not_listen_is_killed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """It ignores SIGTERM, and a program it started keeps the pipes open."""
 
-    monkeypatch.setattr(cli, "stop", lambda process: stop(process, grace=0.3))
+    monkeypatch.setattr("bevel_tui.helm.child_process.stop", lambda process: stop(process, grace=0.3))
     ready = tmp_path / "ready"
     script = f"""#!/bin/sh
 if [ "$1" = version ]; then echo v4.0.0; exit; fi

@@ -11,3 +11,5 @@ expect:
   change:
     east/gateway:
     - service.ports
+    east/supplychain-bes/ledger-policies:
+    - budget.minAvailable
