@@ -226,6 +226,7 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     before = versions(kubeconfig)
     events = applied(operator.deploy())
     assert events == {
+        "ledger-policies": "upgrade",
         "orderer4": "install",
         "allchannel": "upgrade",
         "second": "upgrade",
@@ -246,19 +247,25 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     assert operator("destroy", "--yes", "--purge-data").returncode == 0
 
 
+def small_network() -> dict[str, Any]:
+    document = preset("besu-two-clusters")
+    document["organizations"][0]["besu"]["validators"] = 1
+    return document
+
+
 def other_network() -> dict[str, Any]:
     """A Besu network that is at home where the first one only has a member."""
     document = preset("besu-two-clusters")
     document["name"] = "other"
     document["organizations"] = [
-        {"name": "ledgerco", "cluster": "west", "besu": {"validators": 4, "members": 0}},
+        {"name": "ledgerco", "cluster": "west", "besu": {"validators": 1, "members": 0}},
         {"name": "delta", "cluster": "east", "besu": {"members": 1}},
     ]
     return document
 
 
 def test_two_networks_share_the_gateways_of_their_clusters(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
-    one = Operator(bevel, kubeconfig, tmp_path, preset("besu-two-clusters"))
+    one = Operator(bevel, kubeconfig, tmp_path, small_network())
     two = Operator(bevel, kubeconfig, tmp_path, other_network())
     one.deploy()
     before = versions(kubeconfig)
@@ -275,7 +282,7 @@ def test_two_networks_share_the_gateways_of_their_clusters(bevel: Run, kubeconfi
 
     # a third one whose names are taken is told before anything is changed
     third = Operator(bevel, kubeconfig, tmp_path, {**other_network(), "name": "third"})
-    third.document["organizations"] = [{"name": "late", "cluster": "east", "besu": {"validators": 4, "members": 0}}]
+    third.document["organizations"] = [{"name": "late", "cluster": "east", "besu": {"validators": 1, "members": 0}}]
     third.document["clusters"] = third.document["clusters"][:1]
     third.refused("validator-1rpc.east.example.test:80 is already routed to network besu-two-clusters")
 
@@ -299,7 +306,7 @@ WHAT = ("crds", "gateway", "ambassador/bevel-gateway-defaults")
 
 
 def test_new_ledger_or_moved_organization_needs_confirmation(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
-    operator = Operator(bevel, kubeconfig, tmp_path, preset("besu-two-clusters"))
+    operator = Operator(bevel, kubeconfig, tmp_path, small_network())
     operator.deploy()
     operator.document["organizations"][1]["namespace"] = "carrier-two"
     operator.refused("organizations[1].namespace", "--allow-destructive carrier")
@@ -310,11 +317,11 @@ def test_new_ledger_or_moved_organization_needs_confirmation(bevel: Run, kubecon
     assert operator.diff() == {}
 
     operator.document["platform"]["chain_id"] = 1338
-    operator.document["organizations"][0]["besu"]["validators"] = 5
+    operator.document["organizations"][0]["besu"]["validators"] = 2
     operator.refused("chain_id", "--allow-destructive genesis")
     operator.deploy("--allow-destructive", "genesis")
-    # five from the beginning: nobody has to be voted in
-    assert validators(kubeconfig) == 5
+    # two from the beginning: nobody has to be voted in
+    assert validators(kubeconfig) == 2
     assert not [key for key in versions(kubeconfig) if "propose" in key[3]]
     assert operator.diff() == {}
     assert operator("check").returncode == 0

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import json
 from typing import Any
@@ -78,7 +79,9 @@ async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, reru
         await run.run(until=f"east/{BROKER}/peer0")
         await hand()
         await rerun(run, last, JOB)
-        await run.logged("east", JOB, "Channel allchannel is updated.")
+        async with asyncio.timeout(60):  # a retry of the former Job may have sent the update
+            while "brokerMSP" not in channel.members:
+                await asyncio.sleep(0.02)
         await run.run()
         assert list(channel.members) == ["supplychainMSP", "carrierMSP", "brokerMSP"]
         assert any(name.startswith("peer0.broker-net") for name in channel.anchors)
