@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import re
 import sys
 from collections import Counter
 from collections.abc import Iterator
@@ -31,39 +32,39 @@ os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 #: files that take longest, in seconds of a quiet machine with two cores: begun first, so that no worker is left alone
 #: with one of them in the end
 LONG = {
-    "faults/test_besu_consortium.py": 60,
+    "faults/test_besu_consortium.py": 140,
     "contracts/test_sandbox.py": 60,
     "cluster/test_tenant.py": 40,
-    "export/test_engines.py": 40,
+    "export/test_engines.py": 100,
     "backup/test_fabric_restored.py": 50,
     "deploy/test_gateway_names.py": 60,
     "backup/test_backup_command.py": 45,
     "watch/test_diagnosing.py": 35,
-    "ui/dashboard/test_keys.py": 50,
+    "ui/dashboard/test_keys.py": 120,
     "faults/test_lost_validators.py": 100,
     "faults/test_lost_cluster.py": 240,
     "cluster/test_presets.py": 250,
-    "diagnosis/test_remedies_heal.py": 350,
-    "cluster/test_adopt_in_two_clusters.py": 300,
-    "cli/test_growth.py": 300,
+    "diagnosis/test_remedies_heal.py": 700,
+    "cluster/test_adopt_in_two_clusters.py": 250,
+    "cli/test_growth.py": 380,
     "renewal/test_next_year.py": 110,
     "cluster/test_adopt.py": 45,
     "cluster/test_kill.py": 220,
     "cli/test_handoff.py": 130,
     "backup/test_lost_cluster_restored.py": 130,
     "sandbox/test_whole.py": 120,
-    "sequences/test_irreversible_changes.py": 60,
+    "sequences/test_irreversible_changes.py": 170,
     "platforms/ethereum/test_closing.py": 45,
-    "sequences/test_sequences.py": 150,
+    "sequences/test_sequences.py": 280,
     "sandbox/test_ledger_transactions.py": 90,
     "adopt/test_besu.py": 70,
     "ui/test_wizard.py": 100,
-    "ui/test_walk.py": 130,
+    "ui/test_walk.py": 210,
     "faults/test_faults.py": 100,
     "docs/test_commands.py": 200,
     "ui/test_deploy.py": 85,
-    "deploy/test_upgrades_keep_consensus.py": 80,
-    "package/test_wheel.py": 80,
+    "deploy/test_upgrades_keep_consensus.py": 100,
+    "package/test_wheel.py": 150,
     "ui/dashboard/test_dashboard.py": 65,
     "renewal/test_tls_renewal.py": 70,
     "renewal/test_ca_renewal.py": 60,
@@ -76,16 +77,16 @@ LONG = {
     "ui/test_steering.py": 130,
     "sandbox/test_players_corda.py": 50,
     "adopt/test_fabric.py": 40,
-    "adopt/test_quorum.py": 150,
+    "adopt/test_quorum.py": 290,
     "adopt/test_corda.py": 50,
     "adopt/test_indy.py": 30,
     "cluster/test_cut.py": 80,
-    "docs/test_tutorial.py": 35,
-    "security/test_canaries.py": 35,
-    "helm/test_drivers_contract.py": 35,
-    "sandbox/test_faults_play.py": 30,
-    "deploy/test_killed.py": 50,
-    "platforms/test_accepted.py": 30,
+    "docs/test_tutorial.py": 85,
+    "security/test_canaries.py": 85,
+    "helm/test_drivers_contract.py": 100,
+    "sandbox/test_faults_play.py": 110,
+    "deploy/test_killed.py": 100,
+    "platforms/test_accepted.py": 60,
     "security/test_malformed.py": 60,
     "faults/test_connections.py": 90,
     "cli/test_newcomer.py": 40,
@@ -93,9 +94,26 @@ LONG = {
     "sandbox/test_players_indy.py": 40,
     "sandbox/test_players_fabric.py": 35,
     "sandbox/test_players_fabric_more.py": 35,
-    "sandbox/test_players_fabric_update.py": 30,
+    "sandbox/test_players_fabric_update.py": 45,
     "faults/test_kill.py": 30,
     "faults/test_static_peers.py": 30,
+}
+
+#: Long cases that repeat a tested mechanism with another network, as patterns for their ids. `.ci/run --all` includes them.
+REPEATED = {
+    "cli/test_growth.py": "quorum_network",
+    "cli/test_handoff.py": r"\[(quorum|corda-enterprise|substrate)-two",
+    "cluster/test_adopt.py": "stays_and_grows",
+    "cluster/test_adopt_in_two_clusters.py": r"\[(quorum|indy|corda)",
+    "cluster/test_presets.py": r"\[(besu-two-clusters|fabric-multi-orderer|indy-one-cluster)",
+    "deploy/test_gateway_names.py": r"domain_auto.*\[besu",
+    "deploy/test_killed.py": r"\[(.*-one-cluster|besu-consortium|fabric-(chaincode|multi-orderer|two-two))",
+    "deploy/test_upgrades_keep_consensus.py": r"\[(fabric-two-two|quorum|substrate)",
+    "diagnosis/test_remedies_heal.py": "rollout_of_everything",
+    "faults/test_lost_validators.py": r"\[quorum",
+    "renewal/test_next_year.py": r"\[corda.* with Vault",
+    "sandbox/test_whole.py": r"\[.*-one-cluster",
+    "sequences/test_sequences.py": r"\[(corda-enterprise|fabric-1-destroy|corda-1-delete|besu-1-(scale|uninstall|backup))",
 }
 
 
@@ -126,6 +144,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item, lasts in seconds.items():
         if lasts >= 30 or item.path.is_relative_to(here / "cluster"):
             item.add_marker("long")
+            pattern = REPEATED.get(item.path.relative_to(here).as_posix())
+            if pattern and re.search(pattern, item.name):
+                item.add_marker("repeated")
     items.sort(key=lambda item: -seconds[item])
 
 

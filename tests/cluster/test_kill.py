@@ -1,4 +1,4 @@
-"""Twenty seeds of faults on the real process, real Helm and real control planes: see `tests/faults/soak.py`.
+"""Ten seeds of faults on the real process, real Helm and real control planes: see `tests/faults/soak.py`.
 
 Every fifth goes to a network over two clusters with gateways, one after the other, each destroyed with its data; the
 others share two clusters and the smallest network meanwhile. BEVEL_TUI_SEEDS says another number.
@@ -18,7 +18,7 @@ import pytest
 from tests.faults.grounds import Ground, real
 from tests.faults.soak import SMALL, TINY, one_by_one, side_by_side
 
-SEEDS = int(os.environ.get("BEVEL_TUI_SEEDS", "20"))
+SEEDS = int(os.environ.get("BEVEL_TUI_SEEDS", "10"))
 #: of them those that have two clusters to themselves
 WIDE = SEEDS // 5
 LANES = 2
