@@ -82,7 +82,9 @@ async def test_a_folder_is_deployed_called_and_changed(
         first = channels["trade"].committed["assets"]
         assert first == channels["audit"].committed["assets"]
         assert json.loads(first.collections)[0]["policy"] == "OR('supplychainMSP.member','carrierMSP.member')"
-        assert stat.S_IMODE((tmp_path / "use/client/carrier-admin.key").stat().st_mode) == 0o600
+        assert stat.S_IMODE((tmp_path / "use/carrier-admin.key").stat().st_mode) == 0o600
+        assert {path.stem for path in (tmp_path / "use").glob("*.json")} == {"carrier", "supplychain"}
+        assert all(path.is_file() for path in (tmp_path / "use").iterdir())
 
         kubeconfig = str(box.kubeconfig)
         options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False)

@@ -1,18 +1,18 @@
 // A client for the Fabric Gateway SDK (https://hyperledger.github.io/fabric-gateway/), written by bevel-tui connect.
 //
-//   npm install
+//   npm install --prefix . @hyperledger/fabric-gateway@1 @hyperledger/fabric-protos@0.3 @grpc/grpc-js@1    (Node.js 22.12 or later)
 //   node client.mjs                                        prints the height of the channel
 //   node client.mjs query  CHAINCODE FUNCTION [ARGUMENT]...
 //   node client.mjs invoke CHAINCODE FUNCTION [ARGUMENT]...
 //
-// settings.json names the peer and the identity. The variable CHANNEL chooses another channel, and PEER_ADDRESS another address.
+// client.settings names the peer and the identity. The variable CHANNEL chooses another channel, and PEER_ADDRESS another address.
 import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import * as grpc from '@grpc/grpc-js';
 import { connect, hash, signers } from '@hyperledger/fabric-gateway';
 
 const file = (name) => new URL(name, import.meta.url);
-const settings = JSON.parse(readFileSync(file('settings.json'), 'utf8'));
+const settings = JSON.parse(readFileSync(file('client.settings'), 'utf8'));
 const [verb, chaincode, name, ...args] = process.argv.slice(2);
 const channel = process.env.CHANNEL ?? settings.chaincodes[chaincode] ?? settings.channel;
 const text = (bytes) => new TextDecoder().decode(bytes);

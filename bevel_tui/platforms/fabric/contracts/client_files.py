@@ -1,6 +1,7 @@
 """The client program that `bevel-tui connect` writes, for the Fabric Gateway SDK for Node.js.
 
-The program is the same for every network. Addresses, certificates and names are in its settings file.
+The program is the same for every network. Addresses, certificates and names are in its settings file. Scripts take
+every ``*.json`` in the folder for a connection profile, so the client has no such file and no subfolder.
 """
 
 from __future__ import annotations
@@ -26,22 +27,14 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.shell import kubectl
 
-RUN_CLIENT = "cd client && npm install && node client.mjs"
-_PACKAGE = {
-    "private": True,
-    "engines": {"node": ">=22.12"},
-    "dependencies": {
-        "@grpc/grpc-js": "^1.14.0",
-        "@hyperledger/fabric-gateway": "^1.12.1",
-        "@hyperledger/fabric-protos": "^0.3.0",
-    },
-}
+_PACKAGES = "@hyperledger/fabric-gateway@1 @hyperledger/fabric-protos@0.3 @grpc/grpc-js@1"
+RUN_CLIENT = f"npm install --prefix . {_PACKAGES} && node client.mjs"
 
 
 async def read_client_files(
     network: Network, access: ContractAccess, identity: ClientIdentity | None
 ) -> Mapping[str, str]:
-    """The files of the folder ``client``. Only `identity` adds a certificate and a private key. Raises BevelError."""
+    """The client's files. Only `identity` adds a certificate and a private key. Raises BevelError."""
     if has_system_channel(network):
         raise BevelError(
             Code.USAGE,
@@ -51,16 +44,15 @@ async def read_client_files(
     organization = _choose_organization(network, access, identity)
     user = (identity.user if identity else "") or ADMINISTRATOR
     files = {
-        "client/client.mjs": Path(__file__).with_name("client.mjs").read_text("utf-8"),
-        "client/package.json": json.dumps(_PACKAGE, indent=2) + "\n",
-        "client/settings.json": json.dumps(await _read_settings(network, access, organization, user), indent=2) + "\n",
-        "client/.gitignore": "*.key\nnode_modules/\n",
+        "client.mjs": Path(__file__).with_name("client.mjs").read_text("utf-8"),
+        "client.settings": json.dumps(await _read_settings(network, access, organization, user), indent=2) + "\n",
+        ".gitignore": "*.key\nnode_modules/\n",
     }
     if identity is not None:
         signer = await read_signer(network, access, organization, user)
         files |= {
-            f"client/{organization.name}-{user}.crt": signer.certificate.decode(),
-            f"client/{organization.name}-{user}.key": signer.key.decode(),
+            f"{organization.name}-{user}.crt": signer.certificate.decode(),
+            f"{organization.name}-{user}.key": signer.key.decode(),
         }
     return files
 
