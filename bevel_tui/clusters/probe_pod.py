@@ -47,6 +47,9 @@ class Place:
     NetworkPolicies apply."""
 
     namespace: str
+    #: these two belong to the released API and have no effect: the pod policy sets the pull secret and the placement
+    pull_secret: str | None = None
+    placement: Mapping[str, Any] | None = None
 
 
 def needed_rights(namespace: str) -> frozenset[Need]:
