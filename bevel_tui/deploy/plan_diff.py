@@ -35,7 +35,7 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
@@ -259,13 +259,15 @@ def _describe_verdict(verdict: loss_gate.Verdict) -> Change:
 def _destructive_changes(run: Run) -> list[Change]:
     """Return the changes of the preset that would destroy data."""
     destructive_changes = []
-    for consequence in run.history.consequences:
-        is_allowed = consequence.kind != "never" and consequence.name in run.options.allow_destructive
+    for effect in run.history.effects:
+        if not effect.is_guarded:
+            continue
+        is_allowed = effect.kind != "never" and effect.name in run.options.allow_destructive
         action: Action = "update" if is_allowed else "refuse"
         group: Group = "change" if is_allowed else "refuse"
-        difference = Difference(consequence.path, consequence.before, consequence.after)
-        needs = "" if consequence.kind == "never" or is_allowed else consequence.name
-        destructive_changes.append(Change(consequence.path, action, consequence.reason, group, (difference,), needs))
+        difference = Difference(effect.path, effect.before, effect.after)
+        needs = "" if effect.kind == "never" or is_allowed else effect.name
+        destructive_changes.append(Change(effect.path, action, effect.reason, group, (difference,), needs))
     return destructive_changes
 
 
@@ -273,7 +275,7 @@ def _removal_change(run: Run, step: Step) -> Change:
     needs = next((verdict.change.permission for verdict in run.history.verdicts if step.id in verdict.change.steps), "")
     if (
         not is_harmless(step)
-        and begins_new_ledger(run.history.consequences)
+        and begins_new_ledger(run.history.effects)
         and GENESIS not in run.options.allow_destructive
     ):
         needs = GENESIS

@@ -20,11 +20,11 @@ from bevel_tui.deploy.losses import lost_organization_keys, network_state
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.single_node_clusters import choose_small_sizes
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import refuse_new_network
-from bevel_tui.records.destructive_change import GENESIS, Consequence
+from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -90,20 +90,20 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     history, allowed = run.history, run.options.allow_destructive
     history.former_state = former_state
     former_plan = planner(former_state.applied, former_state.after(former_state.applied))
-    history.consequences = consequences(former_state, run.network)
+    history.effects = list_effects(former_state, run.network)
     history.former_steps = exclude_clusters(former_plan.steps, run.options.forget_clusters)
     history.losses = await lost_organization_keys.find(run, former_state, former_plan.steps)
     history.was_deployed = run.command == "deploy" and await lost_organization_keys.is_deployed(run, former_plan.steps)
     accepted_losses = [loss for loss in history.losses if loss.permission in allowed]
     replaced_organizations = [loss for loss in accepted_losses if loss.kind == "create-keys"]
-    history.consequences += tuple(
-        Consequence(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
+    history.effects += tuple(
+        Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
         for loss in replaced_organizations
         if loss.permission == GENESIS
     )
-    moved_names = {consequence.name for consequence in history.consequences if consequence.kind == "move"}
+    moved_names = {effect.name for effect in history.effects if effect.kind == "move"}
     replaced_names = {loss.organization for loss in replaced_organizations}
-    begins_new_ledger = any(consequence.kind == "found" for consequence in history.consequences)
+    begins_new_ledger = any(effect.kind == "found" for effect in history.effects)
 
     if begins_new_ledger and GENESIS in allowed:
         run.network = resolve_defaults(run.network, founding=run.network)

@@ -16,7 +16,7 @@ from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.destructive_change import GENESIS, Consequence, Kind, format_value
+from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
 
 Observe = Callable[[Network], object]
 
@@ -71,31 +71,29 @@ TABLE: tuple[GenesisField, ...] = (
 )
 
 
-def consequences(past: Past, wanted: Network) -> tuple[Consequence, ...]:
+def list_effects(past: Past, wanted: Network) -> tuple[Effect, ...]:
     """The destructive effects of a change from `past` to `wanted`. Removed releases are not included."""
     wanted = resolve_defaults(wanted, past.applied, past.founding)
     fixed = tuple(_find_genesis_changes(past.founding, wanted))
-    if any(consequence.path == "platform.type" for consequence in fixed):
+    if any(effect.path == "platform.type" for effect in fixed):
         return fixed
     rules = platform(wanted.platform.type).change_rules()
     return (
         *fixed,
         *_find_moves(past, wanted),
-        *(rules.consequences(past, wanted) if rules else ()),
+        *(rules.list_effects(past, wanted) if rules else ()),
     )
 
 
-def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Consequence]:
+def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:
     for field in TABLE:
         old_value, new_value = field.of(founding), field.of(wanted)
         if old_value == new_value or (founding.platform.type != wanted.platform.type and field.kind != "never"):
             continue
-        yield Consequence(
-            field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason
-        )
+        yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason)
 
 
-def _find_moves(past: Past, wanted: Network) -> Iterator[Consequence]:
+def _find_moves(past: Past, wanted: Network) -> Iterator[Effect]:
     """Organizations that would move. Their names are part of certificates and of other nodes' peer lists.
 
     After `destroy`, `past.applied` lacks the organizations that joined later. Their keys are still where they joined.
@@ -125,15 +123,15 @@ def is_in_genesis(past: Past, organization: str) -> bool:
     )
 
 
-def _judge_move(past: Past, name: str, change: tuple[str, str, str], in_genesis: bool) -> Consequence:
+def _judge_move(past: Past, name: str, change: tuple[str, str, str], in_genesis: bool) -> Effect:
     if in_genesis:
-        return Consequence(
+        return Effect(
             *change, "found", GENESIS, f"the genesis and all other organizations use this value to refer to {name}"
         )
     rules = platform(past.founding.platform.type).change_rules()
     if rules and (reason := rules.bound(past, name)):
-        return Consequence(*change, "never", "", reason)
-    return Consequence(
+        return Effect(*change, "never", "", reason)
+    return Effect(
         *change,
         "move",
         name,

@@ -10,7 +10,7 @@ from collections.abc import Container, Iterable, Mapping
 
 from bevel_tui.network.model import Network
 from bevel_tui.records import address_names
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 
 
 def has_example_domains(network: Network) -> bool:

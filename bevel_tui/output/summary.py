@@ -8,7 +8,7 @@ from pathlib import Path
 from bevel_tui.output import checks
 from bevel_tui.output.checks import counts_in_words, ledger_line, problems
 from bevel_tui.output.text_stream import Paper
-from bevel_tui.records.destructive_change import OTHERS_STAY
+from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.checks import cells
 from bevel_tui.views.next_steps import NextStep, lines

@@ -10,11 +10,11 @@ import yaml
 from bevel_tui.deploy.decide.destructive_changes import is_harmless, list_preset_changes
 from bevel_tui.deploy.decide.loss_gate import enforce, judge
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX, find_removal_steps
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from bevel_tui.network.load import parse
 from bevel_tui.plan.build import build
-from bevel_tui.records.destructive_change import Consequence
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep
 
@@ -103,7 +103,7 @@ def test_destructive_changes_are_listed_with_their_option() -> None:
     old, new = network(members=2), network(carrier=False)
     gone = find_removal_steps(*plans(old, new))
     changed = new.model_copy(update={"platform": new.platform.model_copy(update={"chain_id": 7})})
-    found = consequences(Past.of(old), changed)
+    found = list_effects(Past.of(old), changed)
     with pytest.raises(BevelError) as caught:
         refuse_destructive_changes(found, gone.steps, ())
     assert caught.value.code is Code.DESTRUCTIVE
@@ -114,7 +114,7 @@ def test_destructive_changes_are_listed_with_their_option() -> None:
     assert "--allow-destructive carrier" in str(caught.value.remedy)
     assert "supplychain" not in str(caught.value.remedy)
     with pytest.raises(BevelError, match="not possible in a running network") as caught:
-        refuse_destructive_changes((Consequence("x", "1", "2", "never", "", "it cannot be"),), (), ("genesis", "x"))
+        refuse_destructive_changes((Effect("x", "1", "2", "never", "", "it cannot be"),), (), ("genesis", "x"))
     assert "allow-destructive" not in str(caught.value.remedy)
     assert "purge-data" not in str(caught.value.remedy)
 

@@ -14,7 +14,7 @@ from bevel_tui.deploy.decide.loss_gate import judge, make_refusal
 from bevel_tui.deploy.losses.lost_organization_keys import find, find_unrecorded, mark_listed
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.steps import ReleaseStep
 from tests.deploy.conftest import MemoryCluster
 from tests.network.documents import INDY, change, network

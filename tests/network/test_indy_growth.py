@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
@@ -17,7 +17,7 @@ FOUNDER, OTHER = "east/authority-ns", "east/broker-ns"
 
 
 def refused(*changes: Any) -> list[str]:
-    return [c.path for c in consequences(Past.of(network(INDY)), network(change(INDY, *changes)))]
+    return [c.path for c in list_effects(Past.of(network(INDY)), network(change(INDY, *changes)))]
 
 
 def test_a_new_organization_brings_stewards_and_an_endorser() -> None:
@@ -38,7 +38,7 @@ def test_an_organization_with_nodes_cannot_move() -> None:
     joined = network(change(INDY, BROKER))
     past = Past.of(network(INDY)).after(joined)
     moved = network(change(INDY, ("organizations.2", {**BROKER[1], "namespace": "elsewhere"})))
-    (move,) = consequences(past, moved)
+    (move,) = list_effects(past, moved)
     assert move.kind == "never" and "a different name" in move.reason
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from tests.network.documents import BESU, FABRIC, network
 
@@ -31,6 +31,6 @@ def test_a_later_member_does_not_move_unnoticed_after_destroy(document: dict[str
     founding, deployed = network(document), network(grown(document, NORTH))
     past = Past.of(founding).after(deployed)
     destroyed = replace(past, applied=past.founding)  # `destroy` removes the inventory and keeps the founding record
-    assert consequences(destroyed, deployed) == ()
-    (move,) = consequences(destroyed, network(grown(document, {**NORTH, "name": "south"})))
+    assert list_effects(destroyed, deployed) == ()
+    (move,) = list_effects(destroyed, network(grown(document, {**NORTH, "name": "south"})))
     assert (move.before, move.after, move.kind) == ("north", "south", kind)

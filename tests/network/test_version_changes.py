@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from tests.network.documents import BESU, FABRIC, change, network
 
@@ -37,7 +37,7 @@ def test_besu_versions_that_would_not_start_are_refused(
 ) -> None:
     old = change(BESU, ("defaults", 2024))
     past = Past.of(network(change(old, (VERSION, founded)))).after(network(change(old, (VERSION, applied))))
-    found = consequences(past, network(change(BESU, (VERSION, wanted))))
+    found = list_effects(past, network(change(BESU, (VERSION, wanted))))
     assert [(one.path, one.kind) for one in found] == ([(VERSION, "never")] if reason else [])
     assert not reason or reason in found[0].reason
 
@@ -48,16 +48,16 @@ def test_besu_versions_that_would_not_start_are_refused(
 )
 def test_tessera_and_clique_end_with_their_last_version(choice: tuple[str, str], wanted: str, refused: bool) -> None:
     past = Past.of(network(change(BESU, choice, (VERSION, "23.10.2"))))
-    found = consequences(past, network(change(BESU, choice, (VERSION, wanted))))
+    found = list_effects(past, network(change(BESU, choice, (VERSION, wanted))))
     assert [one.path for one in found] == [VERSION] * refused
 
 
 def test_charts_of_the_user_may_start_any_version() -> None:
     own_charts = change(BESU, ("charts", {"ledger": {"path": "my-charts"}}), TESSERA)
-    assert consequences(Past.of(network(own_charts)), network(change(own_charts, (VERSION, "25.8.0")))) == ()
+    assert list_effects(Past.of(network(own_charts)), network(change(own_charts, (VERSION, "25.8.0")))) == ()
 
 
 def test_fabric_stays_with_or_without_a_system_channel() -> None:
     past = Past.of(network(change(FABRIC, (VERSION, "2.2.2"))))
-    (found,) = consequences(past, network(change(FABRIC, (VERSION, "2.5.4"))))
+    (found,) = list_effects(past, network(change(FABRIC, (VERSION, "2.5.4"))))
     assert (found.path, found.kind) == (VERSION, "never") and "system channel" in found.reason

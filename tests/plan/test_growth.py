@@ -16,7 +16,7 @@ import yaml
 
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.deploy.plan_diff import value_differences
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
@@ -68,7 +68,7 @@ def outcome(case: dict[str, Any]) -> dict[str, Any]:
     past = of_data(to_data(past), past.applied)  # as a cluster keeps it
     old = build(past.applied, past.after(past.applied))
     wanted = network(changed(document, case["change"]))
-    refused = consequences(past, wanted)
+    refused = list_effects(past, wanted)
     anew: set[str] | None = {one.name for one in refused if one.kind == "move"}
     new = build(wanted, past.after(wanted))
     gone = find_removal_steps(old.steps, new.steps, anew=None if any(one.kind == "found" for one in refused) else anew)
@@ -106,7 +106,7 @@ def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
     assert build(wanted, Past.of(wanted)).id == build(wanted).id
     past = Past.of(wanted)
     assert of_data(to_data(past), wanted) == past
-    assert consequences(past, wanted) == ()
+    assert list_effects(past, wanted) == ()
 
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.yaml")), ids=lambda path: path.stem)
@@ -118,6 +118,6 @@ def test_changed_network_can_be_deployed_again_after_destroy(path: Path) -> None
         document = changed(document, edits)
         past = past.after(network(document))
     without_inventory = of_data(to_data(past))
-    assert consequences(without_inventory, past.applied) == ()
+    assert list_effects(without_inventory, past.applied) == ()
     plans = [build(past.applied, known.after(past.applied)).id for known in (past, without_inventory)]
     assert plans[0] == plans[1]

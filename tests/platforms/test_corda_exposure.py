@@ -116,8 +116,8 @@ def test_open_notary_of_a_member_registers_itself() -> None:
 
 def test_adding_a_password_later_needs_consent() -> None:
     past = Past.of(make_network())
-    assert [each.name for each in change_rules.consequences(past, make_network(password={"env": "PW"}))] == ["password"]
-    assert not list(change_rules.consequences(past, make_network()))
+    assert [each.name for each in change_rules.list_effects(past, make_network(password={"env": "PW"}))] == ["password"]
+    assert not list(change_rules.list_effects(past, make_network()))
 
 
 def find_codes(network: Network, *more: Object) -> dict[str, bool]:

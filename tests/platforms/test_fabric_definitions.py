@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network import rules
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
@@ -73,9 +73,9 @@ def test_only_a_running_network_keeps_an_unusable_policy() -> None:
     broken = network(endorsement="AND('Org1MSP.peer')")
     with pytest.raises(BevelError):
         refuse_new_network(broken, has_own_charts=True)
-    assert consequences(Past.of(broken), broken) == ()
+    assert list_effects(Past.of(broken), broken) == ()
     assert "carrier/approve-asset" in releases(broken, Past.of(broken))
-    (refusal,) = consequences(Past.of(network()), network(endorsement="AND('Org1MSP.peer')", sequence=2))
+    (refusal,) = list_effects(Past.of(network()), network(endorsement="AND('Org1MSP.peer')", sequence=2))
     assert refusal.path == "platform.chaincodes[0].endorsement"
 
 
@@ -141,13 +141,13 @@ def test_a_later_channel_counts_its_sequence_from_one() -> None:
 )
 def test_changes_that_fabric_would_not_take_are_refused(fields: dict[str, Any], field: str | None) -> None:
     past = Past.of(network()).after(network(sequence=2, collections=[PRICES]))
-    refusals = [(consequence.path, consequence.name) for consequence in consequences(past, network(**fields))]
+    refusals = [(effect.path, effect.name) for effect in list_effects(past, network(**fields))]
     assert refusals == ([(f"platform.chaincodes[0].{field}", "contract/asset")] if field else [])
 
 
 def test_an_older_sequence_is_also_refused_after_destroy() -> None:
     kept = of_data(to_data(Past.of(network()).after(network(sequence=2))))
-    assert [consequence.after for consequence in consequences(kept, network())] == ["1"]
+    assert [effect.after for effect in list_effects(kept, network())] == ["1"]
 
 
 @pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.fabric.steps.network_changes import steps
@@ -37,6 +37,6 @@ def test_later_channel_uses_its_own_genesis(version: str) -> None:
 
 def test_the_flow_of_a_network_is_for_good() -> None:
     old, new = network("2.2.2", "a"), network("2.5.4", "a")
-    (found,) = [c for c in consequences(Past(old, old, {}), new) if c.path == "platform.version"]
+    (found,) = [c for c in list_effects(Past(old, old, {}), new) if c.path == "platform.version"]
     assert (found.before, found.after, found.kind) == ("2.2", "2.5", "never")
-    assert consequences(Past(new, new, {}), new) == ()
+    assert list_effects(Past(new, new, {}), new) == ()

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX
-from bevel_tui.records.destructive_change import Consequence
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
@@ -28,9 +28,9 @@ def is_harmless(step: Step) -> bool:
     return not stateful and not step.produces
 
 
-def begins_new_ledger(consequences: Iterable[Consequence]) -> bool:
+def begins_new_ledger(effects: Iterable[Effect]) -> bool:
     """Whether the deployment removes all organizations. The consent to the new genesis then covers their data."""
-    return any(consequence.kind == "found" for consequence in consequences)
+    return any(effect.kind == "found" for effect in effects)
 
 
 def describe_deletion(step: Step, staying: Collection[str]) -> IrreversibleChange:
@@ -49,16 +49,18 @@ def describe_deletion(step: Step, staying: Collection[str]) -> IrreversibleChang
 
 
 def list_preset_changes(
-    consequences: Sequence[Consequence], removed: Iterable[Step], staying: Collection[str] = ()
+    effects: Sequence[Effect], removed: Iterable[Step], staying: Collection[str] = ()
 ) -> list[IrreversibleChange]:
     """Return the changed fields, and the deletions of the `removed` releases. `staying` as in `describe_deletion`."""
     changes = []
-    for consequence in consequences:
-        permission = "" if consequence.kind == "never" else consequence.name
+    for effect in effects:
+        if not effect.is_guarded:
+            continue
+        permission = "" if effect.kind == "never" else effect.name
         consents = frozenset({permission} - {""})
         changes.append(
-            IrreversibleChange(kind="set-field", subject=str(consequence), consents=consents, permission=permission)
+            IrreversibleChange(kind="set-field", subject=str(effect), consents=consents, permission=permission)
         )
-    if begins_new_ledger(consequences):
+    if begins_new_ledger(effects):
         return changes
     return changes + [describe_deletion(step, staying) for step in removed if not is_harmless(step)]

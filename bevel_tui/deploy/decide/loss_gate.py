@@ -14,7 +14,7 @@ from typing import Literal, get_args
 
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange, Kind, StateKind
 from bevel_tui.kube.permit import Permit, Verb
-from bevel_tui.records.destructive_change import CONTRACT, GENESIS
+from bevel_tui.records.effects import CONTRACT, GENESIS
 from bevel_tui.records.errors import BevelError, Code
 
 #: the remedy for changes that only a new network could have

@@ -23,7 +23,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.steps import HandoffStep, Step
 
 

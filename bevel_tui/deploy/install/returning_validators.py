@@ -23,7 +23,7 @@ from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.shell import kubectl

@@ -28,17 +28,17 @@ from bevel_tui.records.steps import KeysStep, NamespaceStep, ReleaseStep, Step
 
 async def list_for_deployment(run: Run, removed: Sequence[Step]) -> list[IrreversibleChange]:
     """Return what a deployment cannot undo. `removed` are the steps of the former plan that exist. Raises BevelError."""
-    consequences = run.history.consequences
-    moved = {consequence.name for consequence in consequences if consequence.kind == "move"}
+    effects = run.history.effects
+    moved = {effect.name for effect in effects if effect.kind == "move"}
     staying = {organization.name for organization in run.network.organizations} - moved
     changes = await network_state.list_changes(run)
     changes.append(IrreversibleChange(kind="use-data", steps=tuple(step.id for step in run.plan.steps)))
     unshared = [step for step in removed if not run.shared.used_by(step)]
-    changes += destructive_changes.list_preset_changes(consequences, unshared, staying)
+    changes += destructive_changes.list_preset_changes(effects, unshared, staying)
     left_clusters = run.clusters.keys() - {cluster_of(step) for step in run.plan.steps}
     try:
         for step in unshared:
-            if isinstance(step, NamespaceStep) and not destructive_changes.begins_new_ledger(consequences):
+            if isinstance(step, NamespaceStep) and not destructive_changes.begins_new_ledger(effects):
                 changes += await _list_kept_data(run, step, removed, staying)
         changes += await _list_removals(run, (*run.history.former_steps, *run.plan.steps), removed, removed)
     except ApiError as error:

@@ -28,7 +28,7 @@ from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_name
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step

@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep, Step
 

@@ -28,7 +28,7 @@ from bevel_tui.network.model import Organization
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.destructive_change import GENESIS
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_labels, get_name, get_spec, get_status
 from bevel_tui.records.shell import kubectl, quoted
@@ -47,7 +47,7 @@ _CODES = {
 async def list_changes(run: Run) -> list[IrreversibleChange]:
     """Return the use of what the clusters hold, and the creation of what they have lost. Raises BevelError."""
     changes = [*run.history.renamed_clusters, *run.history.losses]
-    if begins_new_ledger(run.history.consequences):  # it needs nothing of the former one, but the right clusters
+    if begins_new_ledger(run.history.effects):  # it needs nothing of the former one, but the right clusters
         changes = [replace(each, consents=each.consents | {GENESIS}) if each.permission else each for each in changes]
     try:
         uses = await gather_all(_list_uses(run, organization) for organization in list_own_organizations(run))

@@ -8,7 +8,7 @@ from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.volume_claims import has_existing_data
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
-from bevel_tui.records.destructive_change import OTHERS_STAY
+from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import DATA_KEPT, Notice
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 

@@ -11,7 +11,7 @@ from bevel_tui.deploy.decide.loss_gate import Verdict
 from bevel_tui.deploy.decide.obsolete_releases import RemovalSteps
 from bevel_tui.kube.permit import Permit
 from bevel_tui.network.history import Past
-from bevel_tui.records.destructive_change import Consequence
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import Step
 
 
@@ -22,7 +22,7 @@ class RunHistory:
     - `config_maps`: the ConfigMaps of the network as this run found them, by cluster
     - `former_state`, `new_state`: the recorded state of the network before this run, and the one that it plans with
     - `former_steps`, `removals`: the steps of the previous plan, and those of them to be removed
-    - `consequences`: changes of the preset that destroy data or that the ledger does not support
+    - `effects`: changes of the preset that destroy data or that the ledger does not support
     - `losses`, `renamed_clusters`: keys that are missing according to the recorded state, and clusters with new names
     - `cluster_uids`: the identity of each cluster, for the inventories that this run writes
     - `fingerprints`: the fingerprint of each organization, for the founding records that this run writes
@@ -35,7 +35,7 @@ class RunHistory:
     new_state: Past | None = None
     former_steps: tuple[Step, ...] = ()
     removals: RemovalSteps = field(default_factory=RemovalSteps)
-    consequences: tuple[Consequence, ...] = ()
+    effects: tuple[Effect, ...] = ()
     losses: tuple[IrreversibleChange, ...] = ()
     renamed_clusters: tuple[IrreversibleChange, ...] = ()
     cluster_uids: dict[str, str] = field(default_factory=dict)

@@ -17,21 +17,21 @@ from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
-from bevel_tui.records.destructive_change import GENESIS, Consequence, format_value
+from bevel_tui.records.effects import GENESIS, Effect, format_value
 from bevel_tui.records.network import Network
 
 _VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while they run"
 
 
-def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
-    """The consequences for all Ethereum ledgers, and those of Besu's own settings."""
-    yield from change_rules.consequences(past, wanted)
+def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+    """The effects for all Ethereum ledgers, and those of Besu's own settings."""
+    yield from change_rules.list_effects(past, wanted)
     yield from _find_genesis_changes(read_settings(past.founding), read_settings(wanted))
     yield from _find_missing_majority(past.applied, wanted)
     old_tag, new_tag = read_settings(past.applied).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
     if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):
-        yield Consequence("platform.version", old_tag, new_tag, "never", "", reason)
+        yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
 
 
 def bound(past: Past, organization: str) -> str | None:
@@ -40,7 +40,7 @@ def bound(past: Past, organization: str) -> str | None:
     return f"{organization} has validators: {_VOTE_OUT_FIRST}" if has_validators else None
 
 
-def _find_missing_majority(applied: Network, wanted: Network) -> Iterator[Consequence]:
+def _find_missing_majority(applied: Network, wanted: Network) -> Iterator[Effect]:
     """An organization that has left the preset casts no votes, and a removal needs more than half of the validators."""
     staying = {organization.name for organization in wanted.organizations}
     leaving = {o.name: besu_roles(o).validators for o in applied.organizations if o.name not in staying}
@@ -51,15 +51,15 @@ def _find_missing_majority(applied: Network, wanted: Network) -> Iterator[Conseq
         reason = (
             f"the other {remaining} of {total} validators are too few to vote out those of {names}: {_VOTE_OUT_FIRST}"
         )
-        yield Consequence("organizations", names, "removed", "never", "", reason)
+        yield Effect("organizations", names, "removed", "never", "", reason)
 
 
-def _find_genesis_changes(founding: Besu, wanted: Besu) -> Iterator[Consequence]:
+def _find_genesis_changes(founding: Besu, wanted: Besu) -> Iterator[Effect]:
     old_fields, new_fields = _describe_genesis(founding), _describe_genesis(wanted)
     for field, old_text in old_fields.items():
         if old_text != new_fields[field]:
             reason = "the genesis contains this setting"
-            yield Consequence(f"platform.{field}", old_text, new_fields[field], "found", GENESIS, reason)
+            yield Effect(f"platform.{field}", old_text, new_fields[field], "found", GENESIS, reason)
 
 
 def _describe_genesis(besu: Besu) -> dict[str, str]:

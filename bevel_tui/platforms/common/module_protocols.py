@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
     from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
-    from bevel_tui.records.destructive_change import Consequence
+    from bevel_tui.records.effects import Effect
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
     from bevel_tui.records.network import Network, Organization
     from bevel_tui.records.objects import Object
@@ -90,7 +90,7 @@ class History(Protocol):
 class ChangeRules(Protocol):
     """Module `change_rules`: changes that a running ledger does not support. Pure."""
 
-    def consequences(self, past: Past, wanted: Network) -> Iterator[Consequence]:
+    def list_effects(self, past: Past, wanted: Network) -> Iterator[Effect]:
         """The data that a change from `past` to `wanted` would destroy."""
         ...
 
@@ -226,7 +226,7 @@ class Certificates(Protocol):
 
     #: entries of Secrets with certificates that nothing reads
     UNUSED: Collection[str]
-    #: entries of Secrets with certificates that nothing can renew, each with the consequence of their end
+    #: entries of Secrets with certificates that nothing can renew, each with the effect of their end
     NOT_RENEWED: Mapping[str, str]
 
     def self_signed(self, network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:

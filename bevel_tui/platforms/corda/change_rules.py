@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import Past
-from bevel_tui.records.destructive_change import Consequence
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
 
 #: the values for ``--allow-destructive``
 VERSION, PASSWORD = "version", "password"
 
 
-def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
+def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """An earlier version of the nodes or of the network manager. Each version can change the schema of its database when
     it starts, and has no way back. Also a password that is added or removed."""
     before, after = (
@@ -22,12 +22,12 @@ def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
     )
     if before != after:
         reason = "key stores and databases can only be read with the passwords with which they were created, so the nodes would not start"
-        yield Consequence("platform.password", before, after, "risk", PASSWORD, reason)
+        yield Effect("platform.password", before, after, "risk", PASSWORD, reason)
     for field in ("version", "cenm_version"):
         old_tag, new_tag = (str(getattr(network.platform, field, "")) for network in (past.applied, wanted))
         old, new = _parse_numbers(old_tag), _parse_numbers(new_tag)
         if old and new and new < old:
-            yield Consequence(
+            yield Effect(
                 f"platform.{field}",
                 old_tag,
                 new_tag,

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
-from bevel_tui.records.destructive_change import Consequence
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
 
 
-def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
+def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """A member can get or lose its Tessera only at its installation, because an install hook creates the keys. No node
     starts with a version that lacks the options of its chart."""
     applied = past.applied
@@ -20,7 +20,7 @@ def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
     if old_manager != new_manager and any(
         o.name in names_with_members for o in wanted.organizations if ethereum_roles(wanted, o).members
     ):
-        yield Consequence(
+        yield Effect(
             "platform.transaction_manager",
             str(old_manager),
             str(new_manager),
@@ -32,7 +32,7 @@ def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
     old_tag, new_tag = (str(getattr(network.platform, "version", "")) for network in (applied, wanted))
     obstacle = find_refusal(wanted)
     if obstacle is not None and (old_tag != new_tag or find_refusal(applied) is None):
-        yield Consequence("platform.version", old_tag, new_tag, "never", "", str(obstacle))
+        yield Effect("platform.version", old_tag, new_tag, "never", "", str(obstacle))
 
 
 def bound(past: Past, organization: str) -> str | None:

@@ -14,13 +14,13 @@ from bevel_tui.platforms.fabric.definitions.sequences import list_sequences
 from bevel_tui.platforms.fabric.history import channels_of
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import Chaincode
-from bevel_tui.records.destructive_change import CONTRACT, Consequence
+from bevel_tui.records.effects import CONTRACT, Effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
 
 
-def check_chaincodes(past: Past, wanted: Network) -> Iterator[Consequence]:
-    """The consequences for all chaincodes of `wanted`."""
+def check_chaincodes(past: Past, wanted: Network) -> Iterator[Effect]:
+    """The effects for all chaincodes of `wanted`."""
     sequences = list_sequences(channels_of(past).sequences, past.applied)
     applied = {chaincode.name: chaincode for chaincode in chaincodes(past.applied)}
     for i, chaincode in enumerate(chaincodes(wanted)):
@@ -46,7 +46,7 @@ def check_chaincodes(past: Past, wanted: Network) -> Iterator[Consequence]:
                 )
 
 
-def _check_definition(before: Chaincode, chaincode: Chaincode, path: str) -> Iterator[Consequence]:
+def _check_definition(before: Chaincode, chaincode: Chaincode, path: str) -> Iterator[Effect]:
     is_counted_by_user = before.source is None and chaincode.source is None
     if is_counted_by_user and before.sequence == chaincode.sequence and _describe(before) != _describe(chaincode):
         reason = f"the version, policy, collections or initialization of {chaincode.name} changed, which needs sequence {chaincode.sequence + 1}"
@@ -72,5 +72,5 @@ def _describe(chaincode: Chaincode) -> tuple[object, ...]:
     )
 
 
-def _make_risk(chaincode: Chaincode, path: str, before: object, after: object, reason: str) -> Consequence:
-    return Consequence(path, str(before), str(after), "risk", f"{CONTRACT}{chaincode.name}", reason)
+def _make_risk(chaincode: Chaincode, path: str, before: object, after: object, reason: str) -> Effect:
+    return Effect(path, str(before), str(after), "risk", f"{CONTRACT}{chaincode.name}", reason)

@@ -20,17 +20,17 @@ from bevel_tui.platforms.fabric.channel_members import (
 from bevel_tui.platforms.fabric.history import channels_of
 from bevel_tui.platforms.fabric.images import read_state_database, read_version
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
-from bevel_tui.records.destructive_change import GENESIS, Consequence
+from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.network import Network
 
 
-def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
-    """The consequences from all rules."""
+def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+    """The effects from all rules."""
     for rule in RULES:
         yield from rule(past, wanted)
 
 
-def check_orderer_counts(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_orderer_counts(past: Past, wanted: Network) -> Iterator[Effect]:
     """Channel updates can add and remove orderers only for organizations that have some already (2.5)."""
     founding_counts = {
         organization.name: fabric_roles(organization).orderers for organization in past.founding.organizations
@@ -40,7 +40,7 @@ def check_orderer_counts(past: Past, wanted: Network) -> Iterator[Consequence]:
         previous_count = founding_counts.get(organization.name, 0)
         if count == previous_count or (count and previous_count and not has_system_channel(wanted)):
             continue
-        yield Consequence(
+        yield Effect(
             f"organizations[{index}].fabric.orderers",
             str(previous_count),
             str(count),
@@ -54,7 +54,7 @@ def check_orderer_counts(past: Past, wanted: Network) -> Iterator[Consequence]:
         )
 
 
-def check_orderer_signatures(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_orderer_signatures(past: Past, wanted: Network) -> Iterator[Effect]:
     """More than half of the orderer organizations must sign a change of orderers."""
     first_consenters = {
         channel.name: channels_of(past).consenters[channel.name]
@@ -63,7 +63,7 @@ def check_orderer_signatures(past: Past, wanted: Network) -> Iterator[Consequenc
     }
     for update in plan_orderer_updates(wanted, first_consenters, channels_of(past).updates)[1]:
         if update.joins:
-            yield Consequence(
+            yield Effect(
                 f"channel {update.channel}",
                 "orderers",
                 update.orderer,
@@ -74,7 +74,7 @@ def check_orderer_signatures(past: Past, wanted: Network) -> Iterator[Consequenc
             )
 
 
-def check_raft_majority(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_raft_majority(past: Past, wanted: Network) -> Iterator[Effect]:
     """The orderers of a removed organization stay consenters. Without more than half of the consenters, Raft has no
     leader."""
     first_consenters = {
@@ -86,7 +86,7 @@ def check_raft_majority(past: Past, wanted: Network) -> Iterator[Consequence]:
         channel_consenters = consenters_of_channel(channel, first_consenters, updates)
         alive = [name for name in channel_consenters if name in present_orderers]
         if channel_consenters and len(alive) * 2 <= len(channel_consenters) and present_orderers:
-            yield Consequence(
+            yield Effect(
                 f"channel {channel}",
                 f"{len(channel_consenters)} orderers",
                 f"{len(alive)} of them",
@@ -97,7 +97,7 @@ def check_raft_majority(past: Past, wanted: Network) -> Iterator[Consequence]:
             )
 
 
-def check_member_signatures(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_member_signatures(past: Past, wanted: Network) -> Iterator[Effect]:
     """More than half of a channel's members must sign a new member's update, including members that have left."""
     first_participants = {
         channel.name: channels_of(past).participants[channel.name]
@@ -107,7 +107,7 @@ def check_member_signatures(past: Past, wanted: Network) -> Iterator[Consequence
     participants = {channel.name: channel.participants for channel in channels(wanted)}
     for update in plan_member_updates(wanted, first_participants, channels_of(past).updates)[1]:
         if update.joins:
-            yield Consequence(
+            yield Effect(
                 f"channel {update.channel}",
                 ", ".join(update.members),
                 ", ".join(participants[update.channel]),
@@ -120,7 +120,7 @@ def check_member_signatures(past: Past, wanted: Network) -> Iterator[Consequence
             )
 
 
-def check_member_keys(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_member_keys(past: Past, wanted: Network) -> Iterator[Effect]:
     """An organization that a channel still contains cannot return with new keys, because the channel has its old
     certificates.
 
@@ -132,7 +132,7 @@ def check_member_keys(past: Past, wanted: Network) -> Iterator[Consequence]:
         channel_members = members_of_channel(channel.name, channels_of(past).participants, channels_of(past).updates)
         for name in channel.participants:
             if name in channel_members and name not in with_keys:
-                yield Consequence(
+                yield Effect(
                     f"channel {channel.name}",
                     ", ".join(channel_members),
                     ", ".join(channel.participants),
@@ -143,7 +143,7 @@ def check_member_keys(past: Past, wanted: Network) -> Iterator[Consequence]:
                 )
 
 
-def check_consortium(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_consortium(past: Past, wanted: Network) -> Iterator[Effect]:
     """2.2: a new channel can contain only members of the system channel's consortium."""
     if not has_system_channel(wanted):
         return
@@ -151,7 +151,7 @@ def check_consortium(past: Past, wanted: Network) -> Iterator[Consequence]:
     for channel in channels(wanted):
         lacking = [name for name in channel.participants if name not in first]
         if channel.name not in channels_of(past).participants and lacking:
-            yield Consequence(
+            yield Effect(
                 f"channel {channel.name}",
                 "none",
                 ", ".join(channel.participants),
@@ -183,20 +183,20 @@ def bound(past: Past, organization: str) -> str | None:
     )
 
 
-def check_version(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_version(past: Past, wanted: Network) -> Iterator[Effect]:
     """A network always keeps or never gets a system channel."""
     if has_system_channel(past.founding) != has_system_channel(wanted):
         old_version, new_version = (read_version(network).rpartition(".")[0] for network in (past.founding, wanted))
         reason = "Fabric 2.2 manages its channels with a system channel, which later versions do not have; Bevel has no chart that removes the system channel"
-        yield Consequence("platform.version", old_version, new_version, "never", GENESIS, reason)
+        yield Effect("platform.version", old_version, new_version, "never", GENESIS, reason)
 
 
-def check_state_database(past: Past, wanted: Network) -> Iterator[Consequence]:
+def check_state_database(past: Past, wanted: Network) -> Iterator[Effect]:
     """A peer cannot change its database, and all peers of a channel must have the same kind."""
     old_database, new_database = map(read_state_database, (past.founding, wanted))
     if old_database != new_database:
         reason = "the peers' volumes contain the state in this database, and a chaincode's queries depend on it"
-        yield Consequence("platform.state_database", old_database, new_database, "found", GENESIS, reason)
+        yield Effect("platform.state_database", old_database, new_database, "found", GENESIS, reason)
 
 
 RULES = (

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.platforms.indy.settings import IndyRoles
-from bevel_tui.records.destructive_change import GENESIS, Consequence, format_value
+from bevel_tui.records.effects import GENESIS, Effect, format_value
 from bevel_tui.records.network import Network
 
 
-def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
+def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """Existing organizations cannot get more identities, because one Job creates all keys when an organization joins.
     Only the genesis can name trustees."""
     for index, organization in enumerate(wanted.organizations):
@@ -21,7 +21,7 @@ def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
         for field in ("trustee",) if joined is None else ("trustee", "stewards", "endorser"):
             old_value, new_value = getattr(was, field), getattr(roles, field)
             if new_value > old_value:
-                yield Consequence(
+                yield Effect(
                     f"organizations[{index}].indy.{field}",
                     format_value(old_value),
                     format_value(new_value),

@@ -6,17 +6,17 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.substrate.names import key_releases
-from bevel_tui.records.destructive_change import GENESIS, Consequence
+from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.network import Network
 
 
-def consequences(past: Past, wanted: Network) -> Iterator[Consequence]:
+def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """The genesis lists all validators, members and admitted nodes, and no chart of Bevel adds others."""
     founding_keys = {key for organization in past.founding.organizations for key in key_releases(organization)}
     for index, organization in enumerate(wanted.organizations):
         new = [key for key in key_releases(organization) if key not in founding_keys]
         if new:
-            yield Consequence(
+            yield Effect(
                 f"organizations[{index}].substrate",
                 "not admitted",
                 ", ".join(new),

@@ -14,7 +14,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
@@ -71,8 +71,8 @@ def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
 
 @pytest.mark.parametrize(("counts", "is_refused"), [((2, 2), True), ((3, 1), False), ((2, 0), False)])
 def test_an_organization_leaves_only_if_a_majority_stays(counts: tuple[int, int], is_refused: bool) -> None:
-    found = consequences(Past.of(consortium(*counts)), consortium(counts[0]))
-    assert [consequence.kind for consequence in found] == ["never"] * is_refused
+    found = list_effects(Past.of(consortium(*counts)), consortium(counts[0]))
+    assert [effect.kind for effect in found] == ["never"] * is_refused
 
 
 @pytest.mark.parametrize(

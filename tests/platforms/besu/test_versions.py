@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import consequences
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
@@ -83,7 +83,7 @@ def test_the_genesis_gets_forks_gas_limit_and_accounts() -> None:
     ("field", "value"), [("evm_version", "prague"), ("gas_limit", 30_000_000), ("accounts", [{"address": ADDRESS}])]
 )
 def test_another_genesis_setting_needs_a_new_ledger(field: str, value: Any) -> None:
-    (found,) = consequences(Past.of(besu()), besu(platform={field: value}))
+    (found,) = list_effects(Past.of(besu()), besu(platform={field: value}))
     assert (found.path, found.kind) == (f"platform.{field}", "found")
 
 
