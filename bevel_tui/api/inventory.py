@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from bevel_tui.api.diagnosis import snapshot
-
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.records.snapshot import NetworkFacts
@@ -24,9 +22,8 @@ def parse_deployed(facts: NetworkFacts) -> Network:
 
 
 async def read_deployed(network: Network, *, kubeconfig: str | None = None) -> Network | None:
-    """The network of the same name as its clusters have stored it; None if they have none. Raises BevelError."""
-    own_clusters = {organization.cluster for organization in network.organizations if organization.managed}
-    found = await snapshot((), [c.context for c in network.clusters if c.name in own_clusters], kubeconfig=kubeconfig)
-    return next(
-        (parse_deployed(facts) for facts in found.networks if facts.name == network.name and facts.document), None
-    )
+    """The network of the same name as its clusters have stored it, without edits that are not deployed. It has the
+    contexts of `network`. None if no cluster that responds has it."""
+    from bevel_tui.deploy.read_running_network import read_deployed_network
+
+    return await read_deployed_network(network, kubeconfig)

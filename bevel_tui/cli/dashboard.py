@@ -118,6 +118,7 @@ def build_screen(
     `rehearsal`: the clusters are simulated and end with this program. `preset` is the deployed preset.
     `network`: show only this one. `setup`: the state of the wizard, if the dashboard was opened from it.
     """
+    from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.connect import write_files
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.ui.dashboard.cli_callbacks import Tools
@@ -125,6 +126,7 @@ def build_screen(
     from bevel_tui.ui.dashboard.snapshot_source import Source
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
+    from bevel_tui.ui.widgets.dialog import show_error
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Hooks, Setup
 
@@ -138,11 +140,21 @@ def build_screen(
         setup = Setup(hooks=Hooks(deploy=deploy), kubeconfig=kubeconfig, saved=file, recent=RecentPresets())
 
     def retry(name: str) -> None:
-        network = source.network(name)
-        if network is not None:
-            options = RunOptions(kubeconfig=kubeconfig)
-            deployment = Deployment(network=network, options=options, preset=preset, rehearsal=rehearsal)
-            dashboard.app.push_screen(DeployScreen(deployment))
+        if (network := source.network(name)) is not None:
+            dashboard.run_worker(repair(network), name="repair", group="repair", exclusive=True)
+
+    async def repair(network: Network) -> None:
+        deployed = await read_deployed(network, kubeconfig=kubeconfig)
+        if deployed is None:
+            error = BevelError(
+                Code.USAGE,
+                f"No cluster that responds stores the preset of network {network.name}. Nothing was changed.",
+                remedy="Press E to see what your preset would change, and deploy it from there.",
+            )
+            show_error(dashboard.app, error)
+            return
+        deployment = Deployment(network=deployed, options=RunOptions(kubeconfig=kubeconfig), rehearsal=rehearsal)
+        dashboard.app.push_screen(DeployScreen(deployment))
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)

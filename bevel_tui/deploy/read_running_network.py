@@ -11,6 +11,7 @@ from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.entry_points import run_of
 from bevel_tui.kube.client import ApiError
+from bevel_tui.network.context_option import use_access_of
 from bevel_tui.network.defaults import is_resolved, resolve_defaults
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -63,6 +64,12 @@ async def read_version_notes(network: Network, kubeconfig: str | None = None) ->
     wanted = resolve_defaults(network, running)
     upgrade = () if running is None else version_facts.describe_upgrade(running, wanted)
     return (*upgrade, *version_facts.describe_maintenance(wanted))
+
+
+async def read_deployed_network(network: Network, kubeconfig: str | None = None) -> Network | None:
+    """Return the preset that the clusters of a Network store, with its contexts. None if no cluster that responds has one."""
+    deployed = await _read_first_inventory(network, kubeconfig)
+    return None if deployed is None else use_access_of(network, deployed)
 
 
 async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:

@@ -1,4 +1,4 @@
-"""Apply ``--context CLUSTER=CONTEXT`` to a network."""
+"""The contexts through which this machine reaches a network: those of ``--context CLUSTER=CONTEXT``, or of a preset."""
 
 from __future__ import annotations
 
@@ -36,6 +36,19 @@ def use_contexts(network: Network, contexts: Iterable[str]) -> Network:
         for cluster in network.clusters
     )
     return network.model_copy(update={"clusters": clusters}) if chosen else network
+
+
+def use_access_of(preset: Network, deployed: Network) -> Network:
+    """The deployed Network with what differs between its operators taken from a preset: the contexts and kubeconfigs of the
+    clusters, and which organizations are managed. Other edits of the preset do not count."""
+    ways = {cluster.name: {"context": cluster.context, "kubeconfig": cluster.kubeconfig} for cluster in preset.clusters}
+    is_managed = {organization.name: organization.managed for organization in preset.organizations}
+    clusters = tuple(cluster.model_copy(update=ways.get(cluster.name)) for cluster in deployed.clusters)
+    organizations = tuple(
+        organization.model_copy(update={"managed": is_managed.get(organization.name, organization.managed)})
+        for organization in deployed.organizations
+    )
+    return deployed.model_copy(update={"clusters": clusters, "organizations": organizations})
 
 
 def _usage_error(message: str, names: list[str]) -> BevelError:

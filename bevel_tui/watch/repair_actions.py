@@ -150,8 +150,9 @@ def _release_actions(
                 kind="retry-release",
                 title=f"Reinstall release {release_state.name}?",
                 effect=(
-                    f"bevel-tui deploys network {network} again. It reinstalls this release and everything else that "
-                    f"needs repair. Healthy releases, ledger data and keys are not affected."
+                    f"bevel-tui deploys network {network} again with the preset that its clusters store. Edits of your "
+                    "file are not applied. The run reinstalls this release and every other one that is damaged or differs "
+                    "from that preset, so it also finishes an interrupted change. Ledger data and keys stay."
                 ),
                 command=tools.ours("deploy", network),
                 name=release_state.name,
