@@ -21,7 +21,6 @@ from bevel_tui.records.text_files import decompress
 
 #: maximum bytes of a decompressed record; the 1 MiB of a Secret can hold several MiB of manifests
 RECORD_SIZE = 64 << 20
-SECRET_TYPE = "helm.sh/release.v1"  # noqa: S105 - a type name
 SECRET_PREFIX = "sh.helm.release.v1."  # noqa: S105 - a name
 
 #: statuses of a running operation, or of one whose process died

@@ -18,7 +18,6 @@ _SUPPORTED = re.compile(r"2\.2\.2|2\.5\.(?:[4-9]|[1-9][0-9])|3\.1\.(?:0|[1-9][0-
 SUPPORTED_VERSIONS = "2.5.x (2.5.4 or later), 3.1.x or 2.2.2"
 
 BEVEL_CA = "ghcr.io/hyperledger/bevel-fabric-ca"
-BEVEL_COUCHDB = "ghcr.io/hyperledger/bevel-fabric-couchdb"
 BEVEL_ORDERER = "ghcr.io/hyperledger/bevel-fabric-orderer"
 BEVEL_PEER = "ghcr.io/hyperledger/bevel-fabric-peer"
 BEVEL_TOOLS = "ghcr.io/hyperledger/bevel-fabric-tools"

@@ -13,6 +13,7 @@ import time
 from dataclasses import dataclass
 from typing import Literal
 
+from bevel_tui.protobuf import read_number
 from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 
 PATH = "/grpc.health.v1.Health/Check"
@@ -134,16 +135,10 @@ class _Call:
         """The result of the call. Raises ProbeError."""
         code = self._headers.get("grpc-status")
         if code == "0":
-            status = _STATUS.get(_read_status(bytes(self._body)), "unknown")
+            status = _STATUS.get(read_number(bytes(self._body[5:]), 1), "unknown")
             return Health(status == "serving", status)
         if code in _SILENT:
             return Health(None, _SILENT[code])
         problem = self._headers.get("grpc-message") or (f"gRPC status {code}" if code else "no gRPC response")
         evidence = (*self._target.route, f"HTTP {self._headers.get(':status', 'none')}, grpc-status {code or 'none'}")
         raise ProbeError("answer", f"the health call failed: {problem}", evidence=evidence, phases=phases)
-
-
-def _read_status(body: bytes) -> int:
-    """`status` of a HealthCheckResponse after gRPC's five bytes; protobuf omits a zero."""
-    message = body[5:]
-    return message[1] if len(message) >= 2 and message[0] == 0x08 else 0

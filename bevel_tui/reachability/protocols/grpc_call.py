@@ -26,7 +26,6 @@ class Status(IntEnum):
     """The status codes of gRPC that callers tell apart."""
 
     UNKNOWN = 2
-    INVALID_ARGUMENT = 3
     DEADLINE_EXCEEDED = 4
     PERMISSION_DENIED = 7
     FAILED_PRECONDITION = 9

@@ -10,9 +10,10 @@ from __future__ import annotations
 import base64
 import datetime
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import Any
 
+from bevel_tui.protobuf import decode_fields
 from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.errors import bad_request
 
@@ -33,8 +34,8 @@ def decode(body: bytes) -> dict[str, Any]:
     if not body.startswith(_MAGIC):
         raise bad_request("provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]")
     try:
-        envelope = dict(_read_fields(body[4:]))
-        meta = {n: _require_bytes(v).decode() for n, v in _read_fields(_require_bytes(envelope.get(1, b"")))}
+        envelope = dict(decode_fields(body[4:]))
+        meta = {n: _require_bytes(v).decode() for n, v in decode_fields(_require_bytes(envelope.get(1, b"")))}
         version, kind = meta.get(1, ""), meta.get(2, "")
         type_ = _find_type(version, kind)
         return {"apiVersion": version, "kind": kind, **_decode_struct(_require_bytes(envelope.get(2, b"")), type_)}
@@ -55,39 +56,6 @@ def _find_type(version: str, kind: str) -> schema.Type:
     return message_type
 
 
-def _read_varint(data: bytes, offset: int) -> tuple[int, int]:
-    value = shift = 0
-    while True:
-        byte = data[offset]
-        offset += 1
-        value |= (byte & 0x7F) << shift
-        if byte < 0x80:
-            return value, offset
-        shift += 7
-        if shift > 63:
-            raise ValueError("a number is longer than 64 bits")
-
-
-def _read_fields(data: bytes) -> Iterator[tuple[int, int | bytes]]:
-    offset = 0
-    while offset < len(data):
-        key, offset = _read_varint(data, offset)
-        number, wire = key >> 3, key & 7
-        if wire == 0:
-            value, offset = _read_varint(data, offset)
-            yield number, value
-        elif wire == 2:
-            length, offset = _read_varint(data, offset)
-            if offset + length > len(data):
-                raise ValueError("a field is longer than the message")
-            yield number, data[offset : offset + length]
-            offset += length
-        elif wire in {1, 5}:
-            offset += 8 if wire == 1 else 4
-        else:
-            raise ValueError(f"wire type {wire}")
-
-
 def _decode_struct(data: bytes, type_: schema.Type) -> dict[str, Any]:
     numbers: Mapping[str, Any] = schema.document()["protobuf"].get(type_.title, {})
     out: dict[str, Any] = {}
@@ -96,7 +64,7 @@ def _decode_struct(data: bytes, type_: schema.Type) -> dict[str, Any]:
 
 
 def _decode_members(data: bytes, type_: schema.Type, numbers: Mapping[str, Any], out: dict[str, Any]) -> None:
-    for number, raw in _read_fields(data):
+    for number, raw in decode_fields(data):
         name = numbers.get(str(number))
         if isinstance(name, Mapping):  # what JSON inlines is a message of its own
             _decode_members(_require_bytes(raw), type_, name, out)
@@ -107,7 +75,7 @@ def _decode_members(data: bytes, type_: schema.Type, numbers: Mapping[str, Any],
         if field.shape == "list":
             out.setdefault(name, []).append(_decode_value(raw, field.element))
         elif field.shape == "map":
-            pair = dict(_read_fields(_require_bytes(raw)))
+            pair = dict(decode_fields(_require_bytes(raw)))
             out.setdefault(name, {})[_require_bytes(pair.get(1, b"")).decode()] = _decode_value(
                 pair.get(2, b""), field.element
             )
@@ -128,12 +96,12 @@ def _decode_value(raw: int | bytes, type_: schema.Type) -> Any:
         case "string":
             return base64.b64encode(raw).decode() if type_.raw.get("format") == "byte" else raw.decode()
         case "quantity":
-            return _require_bytes(dict(_read_fields(raw)).get(1, b"")).decode()
+            return _require_bytes(dict(decode_fields(raw)).get(1, b"")).decode()
         case "int-or-string":
-            parts = dict(_read_fields(raw))
+            parts = dict(decode_fields(raw))
             return _require_bytes(parts.get(3, b"")).decode() if parts.get(1) else _decode_value(parts.get(2, 0), type_)
         case "any":  # FieldsV1, RawExtension: JSON in a bytes field
-            inner = _require_bytes(dict(_read_fields(raw)).get(1, b""))
+            inner = _require_bytes(dict(decode_fields(raw)).get(1, b""))
             return json.loads(inner) if inner else None
         case "map" | "list":
             return None  # a map of lists (ExtraValue): nothing reads it
@@ -141,7 +109,7 @@ def _decode_value(raw: int | bytes, type_: schema.Type) -> Any:
 
 
 def _decode_time(raw: bytes, *, micro: bool) -> str | None:
-    parts = dict(_read_fields(raw))
+    parts = dict(decode_fields(raw))
     seconds, nanos = int(parts.get(1, 0)), int(parts.get(2, 0))
     if not raw or seconds >> 63:  # Go's zero time lies before 1970
         return None

@@ -9,15 +9,14 @@ from dataclasses import replace
 from typing import Any
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
-from bevel_tui.platforms.fabric.contracts import messages
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
 from bevel_tui.platforms.fabric.contracts.gateway import Committed, Gateway, open_gateway
 from bevel_tui.platforms.fabric.contracts.messages import Proposal
 from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
-from bevel_tui.platforms.fabric.ledger.ledger_identities import read_fields
 from bevel_tui.platforms.fabric.names import chaincodes, channels, has_system_channel, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
+from bevel_tui.protobuf import encode, read_fields, read_number, read_text
 from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, ContractResult, ContractSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import DetailValue
@@ -58,8 +57,8 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
         async with open_gateway(network, access, organization) as gateway:
             definition = (await _read_definitions(gateway, channel.name)).get(name, b"")
         details = {
-            "version": messages.read_text(definition, 3),
-            "sequence": str(messages.read_number(definition, 2)),
+            "version": read_text(definition, 3),
+            "sequence": str(read_number(definition, 2)),
             **details,
         }
     except BevelError as error:
@@ -115,7 +114,7 @@ async def _send_test(network: Network, gateway: Gateway, channel: str) -> tuple[
     try:
         await gateway.evaluate(proposal)
     except BevelError:
-        proposal = Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinition", messages.encode((1, chaincode.name))))
+        proposal = Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinition", encode((1, chaincode.name))))
     return proposal, await gateway.submit(proposal)
 
 
@@ -189,7 +188,7 @@ async def _require_chaincode(network: Network, gateway: Gateway, proposal: Propo
 async def _read_definitions(gateway: Gateway, channel: str) -> dict[str, bytes]:
     """The channel's definitions by name [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]."""
     answer = await gateway.evaluate(Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
-    return {messages.read_text(definition, 1): definition for definition in read_fields(answer).get(1, ())}
+    return {read_text(definition, 1): definition for definition in read_fields(answer).get(1, ())}
 
 
 def _make_result(

@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric.contracts.messages import Endorsed, Proposal, Si
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError, Status, connect_grpc
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -77,7 +78,7 @@ class Gateway:
     async def evaluate(self, proposal: Proposal) -> bytes:
         """What the function returns, without a transaction."""
         _, response = await self._propose(messages.EVALUATE, proposal)
-        return messages.read_bytes(response, 1, 3)
+        return read_bytes(response, 1, 3)
 
     async def submit(self, proposal: Proposal) -> Committed:
         """Collect the endorsements, send the transaction to the orderers, and wait until the peer has committed it."""
@@ -100,7 +101,7 @@ class Gateway:
                 details=_describe_refusal(error),
                 remedy=f"Before you send it again, check whether the ledger has it: bevel-tui ledger {transaction}",
             ) from None
-        code, block = messages.read_number(status, 1), messages.read_number(status, 2)
+        code, block = read_number(status, 1), read_number(status, 2)
         if code:
             reason = VALIDATION_CODES.get(code, f"code {code}")
             raise BevelError(

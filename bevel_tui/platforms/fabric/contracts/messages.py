@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
-from bevel_tui.platforms.fabric.ledger.ledger_identities import read_fields
+from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 
 EVALUATE, ENDORSE, SUBMIT, COMMIT_STATUS = (
     f"/gateway.Gateway/{name}" for name in ("Evaluate", "Endorse", "Submit", "CommitStatus")
@@ -23,43 +23,6 @@ _ORDERS = {
     "secp256r1": 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551,
     "secp384r1": 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFC7634D81F4372DDF581A0DB248B0A77AECEC196ACCC52973,
 }
-
-
-def encode(*fields: tuple[int, int | str | bytes]) -> bytes:
-    """A protobuf message from numbers and values. Zeros are omitted, as peers do when they encode a message again."""
-    message = bytearray()
-    for number, value in fields:
-        if isinstance(value, int):
-            message += _encode_number(number << 3) + _encode_number(value) if value else b""
-        else:
-            content = value.encode(errors="surrogateescape") if isinstance(value, str) else value
-            message += _encode_number(number << 3 | 2) + _encode_number(len(content)) + content
-    return bytes(message)
-
-
-def _encode_number(number: int) -> bytes:
-    digits = bytearray()
-    while number >= 0x80:
-        digits.append(number & 0x7F | 0x80)
-        number >>= 7
-    return bytes([*digits, number])
-
-
-def read_bytes(message: bytes, *path: int) -> bytes:
-    """The field at a path of numbers through nested messages. Empty if it is missing."""
-    for number in path:
-        message = read_fields(message).get(number, [b""])[0]
-    return message
-
-
-def read_text(message: bytes, *path: int) -> str:
-    """Like `read_bytes`, for a string."""
-    return read_bytes(message, *path).decode(errors="replace")
-
-
-def read_number(message: bytes, *path: int) -> int:
-    """Like `read_bytes`, for a number."""
-    return int.from_bytes(read_bytes(message, *path), "little")
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,6 +17,7 @@ from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
+from bevel_tui.protobuf import read_number
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
@@ -166,14 +167,7 @@ def _block_number(block: str) -> int | None:
         data = bytes.fromhex(block[: len(block) // 2 * 2])
     except ValueError:
         return None
-    if len(data) < 4 or data[0] != 0x0A or data[2] != 0x08:
-        return None
-    number = 0
-    for place, byte in enumerate(data[3:]):
-        number |= (byte & 0x7F) << 7 * place
-        if byte < 0x80:
-            return number
-    return None
+    return read_number(data, 1, 1) or None  # block 0 holds no call
 
 
 def _failed_result(

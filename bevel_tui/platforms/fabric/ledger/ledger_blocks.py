@@ -13,7 +13,8 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
-from bevel_tui.platforms.fabric.ledger.ledger_identities import Identity, read_fields, read_identity, read_orderer
+from bevel_tui.platforms.fabric.ledger.ledger_identities import Identity, read_identity, read_orderer
+from bevel_tui.protobuf import read_fields
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 
 #: a node's validation codes [fabric-protos: peer/transaction.proto, TxValidationCode]

@@ -7,45 +7,14 @@ import functools
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from bevel_tui.protobuf import read_fields
+
 
 class Identity(NamedTuple):
     """The owner of a certificate. `name` is its common name."""
 
     msp: str
     name: str
-
-
-def read_fields(data: bytes) -> dict[int, list[bytes]]:
-    """The fields of a protobuf message by their number. Numbers are little-endian bytes. Ends where the data are cut."""
-    fields: dict[int, list[bytes]] = {}
-    position = 0
-
-    def read_number() -> int:
-        nonlocal position
-        number, shift = 0, 0
-        while True:
-            byte = data[position]
-            position += 1
-            number |= (byte & 0x7F) << shift
-            shift += 7
-            if byte < 0x80:
-                return number
-
-    while position < len(data):
-        try:
-            key = read_number()
-            value = read_number()
-        except IndexError:
-            break
-        if key & 7 == 2:
-            content = data[position : position + value]
-            position += value
-        elif key & 7 == 0:
-            content = value.to_bytes((value.bit_length() + 7) // 8, "little")
-        else:
-            break  # Fabric's messages here have no other types
-        fields.setdefault(key >> 3, []).append(content)
-    return fields
 
 
 def read_identity(entry: str | Mapping[str, str] | None) -> Identity:

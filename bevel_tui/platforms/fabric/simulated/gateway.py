@@ -15,13 +15,12 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.platforms.fabric.contracts import messages
-from bevel_tui.platforms.fabric.contracts.messages import encode, read_bytes, read_text
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
-from bevel_tui.platforms.fabric.ledger.ledger_identities import read_fields
 from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Ledgers, digest
 from bevel_tui.platforms.fabric.simulated.written_blocks import add_block, describe_call, identify_node, make_creator
+from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 

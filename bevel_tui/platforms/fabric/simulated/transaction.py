@@ -9,6 +9,7 @@ from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.chaincode import call_chaincode, is_endorsed
 from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, digest
 from bevel_tui.platforms.fabric.simulated.written_blocks import write_call
+from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 
@@ -80,8 +81,4 @@ async def _connect_node(context: PodContext, address: str, trust: str, purpose: 
 
 def _encode_header(number: int) -> str:
     """The first bytes of a block with this number, as the peer command prints them."""
-    count = bytearray()
-    while number >= 0x80:
-        count.append(number & 0x7F | 0x80)
-        number >>= 7
-    return bytes([0x0A, 0x48, 0x08, *count, number, 0x12, 0x20]).hex()
+    return encode((1, encode((1, number), (2, bytes(32)), (3, bytes(32)))))[:16].hex()

@@ -8,10 +8,10 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from bevel_tui.platforms.fabric.contracts.messages import encode
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, WrittenBlock
+from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.pod_requirements import environment

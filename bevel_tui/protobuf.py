@@ -1,0 +1,92 @@
+"""The wire format of protobuf, with fields addressed by their numbers.
+
+Fabric's messages, gRPC's health check and the sandbox's API server each need only a few fields. Generated classes would
+need a compiler and the definitions of three projects.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+_NUMBER, _FIXED_64, _BYTES, _FIXED_32 = 0, 1, 2, 5
+
+
+def encode(*fields: tuple[int, int | str | bytes]) -> bytes:
+    """A message from numbers and values. Zeros are omitted, as Go does when it encodes a message again."""
+    message = bytearray()
+    for number, value in fields:
+        if not isinstance(value, int):
+            content = value.encode(errors="surrogateescape") if isinstance(value, str) else value
+            message += _encode_varint(number << 3 | _BYTES) + _encode_varint(len(content)) + content
+        elif value:
+            message += _encode_varint(number << 3 | _NUMBER) + _encode_varint(value)
+    return bytes(message)
+
+
+def decode_fields(data: bytes, *, may_be_cut: bool = False) -> Iterator[tuple[int, int | bytes]]:
+    """The numbers and values of a message's fields. Fields of a fixed width are skipped.
+
+    Raises ValueError for a malformed message. With `may_be_cut`, a field that the data end in has the bytes up to there.
+    """
+    offset = 0
+    while offset < len(data):
+        key, offset = _decode_varint(data, offset)
+        number, wire_type = key >> 3, key & 7
+        if wire_type == _NUMBER:
+            value, offset = _decode_varint(data, offset)
+            yield number, value
+        elif wire_type == _BYTES:
+            length, offset = _decode_varint(data, offset)
+            if offset + length > len(data) and not may_be_cut:
+                raise ValueError("a field is longer than the message")
+            yield number, data[offset : offset + length]
+            offset += length
+        elif wire_type in {_FIXED_64, _FIXED_32}:
+            offset += 8 if wire_type == _FIXED_64 else 4
+        else:
+            raise ValueError(f"wire type {wire_type}")
+
+
+def read_fields(data: bytes) -> dict[int, list[bytes]]:
+    """The fields by their number, up to the place where the data are cut or malformed. Numbers are little-endian bytes."""
+    fields: dict[int, list[bytes]] = {}
+    with contextlib.suppress(ValueError):
+        for number, value in decode_fields(data, may_be_cut=True):
+            content = value.to_bytes((value.bit_length() + 7) // 8, "little") if isinstance(value, int) else value
+            fields.setdefault(number, []).append(content)
+    return fields
+
+
+def read_bytes(message: bytes, *path: int) -> bytes:
+    """The field at a path of numbers through nested messages. Empty if it is missing."""
+    for number in path:
+        message = read_fields(message).get(number, [b""])[0]
+    return message
+
+
+def read_text(message: bytes, *path: int) -> str:
+    """Like `read_bytes`, for a string."""
+    return read_bytes(message, *path).decode(errors="replace")
+
+
+def read_number(message: bytes, *path: int) -> int:
+    """Like `read_bytes`, for a number."""
+    return int.from_bytes(read_bytes(message, *path), "little")
+
+
+def _encode_varint(number: int) -> bytes:
+    digits = bytearray()
+    while number >= 0x80:
+        digits.append(number & 0x7F | 0x80)
+        number >>= 7
+    return bytes([*digits, number])
+
+
+def _decode_varint(data: bytes, offset: int) -> tuple[int, int]:
+    value = 0
+    for place, byte in enumerate(data[offset : offset + 10]):
+        value |= (byte & 0x7F) << 7 * place
+        if byte < 0x80:
+            return value, offset + place + 1
+    raise ValueError("a number is cut, or longer than 64 bits")
