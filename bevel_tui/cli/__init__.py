@@ -15,7 +15,6 @@ from bevel_tui import __version__
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, HIDDEN, MODULES, SECTIONS
-from bevel_tui.import_lock import serialize_imports
 from bevel_tui.records.errors import BevelError, ExitCode
 
 _EPILOG = """\b
@@ -133,7 +132,6 @@ def move_options_behind(arguments: list[str]) -> list[str]:
 
 def main(program: str | None = None, arguments: list[str] | None = None) -> NoReturn:
     """The console script. It prints errors of the user as code, sentence and remedy."""
-    serialize_imports()
     for name in ("stdin", "stdout", "stderr"):
         if getattr(sys, name) is None:  # the parent process closed this stream
             setattr(sys, name, os.fdopen(os.open(os.devnull, os.O_RDWR), "r" if name == "stdin" else "w"))

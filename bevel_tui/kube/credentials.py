@@ -1,7 +1,7 @@
 """TLS context and HTTP headers for a kubeconfig context, built by the rules of client-go.
 
-The official client creates the TLS context and needs certificates as files. These exist in a private directory only
-while it reads them, and are removed before the first request.
+Python's `ssl` reads client certificates only from files. These exist in a private directory only while it reads them,
+and are removed before the first request.
 """
 
 from __future__ import annotations
@@ -167,21 +167,17 @@ def _read_data(body: dict[str, Any], key: str) -> bytes | None:
 
 
 def _build_tls_context(cluster: dict[str, Any], pair: Pair | None) -> ssl.SSLContext:
-    """Return the official client's TLS context with Go's rules. Raises OSError, ValueError."""
-    from kubernetes.aio.client.configuration import Configuration  # takes 0.28 s: imported only when a cluster is used
-    from kubernetes.aio.client.rest import RESTClientObject
-
+    """Return a TLS context with Go's rules. Raises OSError, ValueError."""
     authority = _read_data(cluster, "certificate-authority")
-    configuration = Configuration()
-    configuration.verify_ssl = not cluster.get("insecure-skip-tls-verify")
-    configuration.ssl_ca_cert = None
-    if authority is not None:
-        configuration.ca_cert_data = tls.extract_certificates(authority)
-    with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
-        if pair is not None:
-            configuration.cert_file = _private_file(Path(folder), "client.crt", pair[0])
-            configuration.key_file = _private_file(Path(folder), "client.key", pair[1])
-        return tls.as_go(RESTClientObject(configuration).ssl_context)
+    context = ssl.create_default_context(cadata=None if authority is None else tls.extract_certificates(authority))
+    if pair is not None:
+        with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
+            certificate_file = _private_file(Path(folder), "client.crt", pair[0])
+            context.load_cert_chain(certificate_file, _private_file(Path(folder), "client.key", pair[1]))
+    if cluster.get("insecure-skip-tls-verify"):
+        context.check_hostname = False
+        context.verify_mode = ssl.CERT_NONE
+    return tls.as_go(context)
 
 
 def cluster_for_plugins(entry: validate_context.Entry) -> dict[str, Any]:

@@ -12,7 +12,6 @@ import sys
 from pathlib import Path
 
 from bevel_tui.garbage_collection import reduce_garbage_collection
-from bevel_tui.import_lock import serialize_imports
 from bevel_tui.records.errors import BevelError, ExitCode
 
 
@@ -35,7 +34,6 @@ def _print_path(path: Path) -> None:
 
 def main(argv: list[str] | None = None) -> int:
     """Run until a signal arrives. Returns the exit code."""
-    serialize_imports()
     reduce_garbage_collection()
     from bevel_tui.sandbox.process import run_foreground
 

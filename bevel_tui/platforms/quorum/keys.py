@@ -24,9 +24,7 @@ _SCRYPT_N = 4096
 def make(password: str) -> dict[str, str]:
     """Create the values in the format of quorum-genesis-tool: hexadecimal, with ``0x`` only for the account's values,
     and without blanks."""
-    from eth_keys.datatypes import PrivateKey
-
-    from bevel_tui.platforms.ethereum.account_libraries import create_keyfile_json
+    from bevel_tui.platforms.ethereum.account_libraries import PrivateKey, create_keyfile_json
 
     node, account = _private_key(), _private_key()
     public = PrivateKey(node).public_key
@@ -45,7 +43,7 @@ def make(password: str) -> dict[str, str]:
 
 def _private_key() -> bytes:
     """Create a secp256k1 private key. (One of 2**128 numbers is outside the curve's range and is replaced.)"""
-    from eth_keys.constants import SECPK1_N
+    from bevel_tui.platforms.ethereum.account_libraries import SECPK1_N
 
     while True:
         key = secrets.token_bytes(32)
