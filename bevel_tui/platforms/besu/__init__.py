@@ -8,6 +8,7 @@ from bevel_tui.platforms.besu.versions import choose_new_settings
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, share
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
+from bevel_tui.platforms.ethereum.services import list_services
 from bevel_tui.records.network import Network
 
 
@@ -33,6 +34,7 @@ PLATFORM = Platform(
     roles_description="The organization's nodes in a Besu network.",
     namespace_suffix="bes",
     pod_defaults=POD_DEFAULTS,
+    list_services=list_services,
     proposed_nodes=lambda index, count: {"validators": share(4, index, count), "members": 1},
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
     only_in_volumes={"besu-node": {"tessera": "private payloads that no other participant has"}},

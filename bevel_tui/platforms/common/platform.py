@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import Past
+    from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
     from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.pods import PodDefaults
@@ -117,6 +118,8 @@ class Platform(PlatformNaming):
     requests: Mapping[str, Mapping[str, tuple[int, int]]] = field(default_factory=dict)
     """Chart -> part of a workload's name ("": any other) -> (millicores, bytes) that its pod requests, from the
     charts' values.yaml. Other charts request nothing."""
+    list_services: Callable[[Network, Sequence[LedgerNode]], Iterable[Service]] = lambda network, nodes: ()
+    """(network, its releases) -> what the ledger offers, and which nodes that needs. Read it with `network.services`."""
     pod_defaults: PodDefaults | None = None
     """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()

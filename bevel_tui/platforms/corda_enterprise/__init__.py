@@ -5,6 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
+from bevel_tui.platforms.corda.notaries import list_services
 from bevel_tui.platforms.corda.settings import CordaRoles
 
 PLATFORM = Platform(
@@ -19,6 +20,7 @@ PLATFORM = Platform(
     roles_field="corda",
     roles_description="The organization's nodes in a Corda network (open source or Enterprise).",
     namespace_suffix="ent",
+    list_services=list_services,
     proposed_nodes=lambda index, count: {"notaries": 0 if index else 1, "nodes": 1 if index or count == 1 else 0},
     main_settings=("version", "cenm_version", "images"),
     settings_not_asked=("cordapps",),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
@@ -13,6 +13,7 @@ from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
+    from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.records.network import Network
 
 
@@ -20,6 +21,12 @@ def _genesis_objects(network: Network) -> Sequence[str]:
     from bevel_tui.platforms.fabric.names import channels
 
     return [f"{channel.name}-genesis" for channel in channels(network)]
+
+
+def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Service]:
+    from bevel_tui.platforms.fabric.endorsers import list_services
+
+    return list_services(network, nodes)
 
 
 PLATFORM = Platform(
@@ -40,6 +47,7 @@ PLATFORM = Platform(
     gateway_reason="Bevel's charts for Hyperledger Fabric support only HAProxy, which passes TLS through to the nodes; "
     "use haproxy, or use none for a single cluster",
     vault_ca=True,
+    list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     settings_not_asked=("channels", "chaincodes"),
     new_settings=lambda network: {"version": read_current("fabric")},

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.platform import Platform, share
+from bevel_tui.platforms.common.quorums import build_consensus
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.indy.settings import Indy, IndyRoles
 
@@ -38,6 +39,7 @@ PLATFORM = Platform(
     genesis_objects=lambda network: ("ptg",),
     derived_secrets=_derive_secret,
     listed_roles=frozenset({"steward"}),
+    list_services=lambda network, nodes: [build_consensus(nodes, "steward", lambda total: total - (total - 1) // 3)],
     proposed_nodes=lambda index, count: {
         "trustee": index == 0,
         "endorser": index == min(1, count - 1),

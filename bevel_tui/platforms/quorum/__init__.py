@@ -5,6 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
+from bevel_tui.platforms.ethereum.services import list_services
 from bevel_tui.platforms.quorum.genesis import refusal
 
 PLATFORM = Platform(
@@ -19,6 +20,7 @@ PLATFORM = Platform(
     roles_field="quorum",
     roles_description="The organization's nodes in a GoQuorum network.",
     namespace_suffix="quo",
+    list_services=list_services,
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"quorum-node": {"tessera": (50, 10**9), "": (100, 10**9)}},
     only_in_volumes={"quorum-node": {"tessera": "private payloads that no other participant has"}},

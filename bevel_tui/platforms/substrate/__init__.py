@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform, share
+from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.substrate.genesis import refusal
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles
@@ -20,6 +21,10 @@ PLATFORM = Platform(
     roles_description="The organization's nodes in a Substrate network.",
     namespace_suffix="subs",
     storage_alias="substrate-storage",
+    list_services=lambda network, nodes: [
+        build_consensus(nodes, "validator", lambda total: 2 * total // 3 + 1),  # GRANDPA finalizes with that many
+        *list_access_services(nodes, "member"),
+    ],
     proposed_nodes=lambda index, count: {
         "validators": share(4, index, min(count, 2)) if index < 2 else 0,
         "members": 1,

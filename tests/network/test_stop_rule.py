@@ -1,0 +1,127 @@
+"""The rule for stopping a node, on all platforms."""
+
+from __future__ import annotations
+
+import pytest
+
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.stop_rule import find_objection, list_pauses, list_stoppable_nodes, plan_lanes, sort_lane
+from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, change, network
+
+
+def besu(validators, consensus="qbft"):
+    return change(BESU, ("organizations.0.besu.validators", validators), ("platform.consensus", consensus))
+
+
+def fabric(*peers, orderers=3, policy=None):
+    organizations = [
+        {"name": name, "cluster": "east", "fabric": {"orderers": 0 if position else orderers, "peers": count}}
+        for position, (name, count) in enumerate(zip("abc", peers, strict=False))
+    ]
+    chaincode = {"name": "assets", "external": {"image": "assets:1"}, "endorsement": policy}
+    return change(FABRIC, ("organizations", organizations), ("platform.chaincodes", [chaincode]))
+
+
+def find_node(nodes, name):
+    return next(node for node in nodes if name in (node.release, str(node)))
+
+
+def judge(document, name, down=(), unknown=()):
+    """The kind of the service that objects to the stop, or None."""
+    whole = network(document)
+    nodes = list_ledger_nodes(whole)
+    states = dict.fromkeys(nodes, "working")
+    states |= {find_node(nodes, other): "down" for other in down}
+    states |= {find_node(nodes, other): "unknown" for other in unknown}
+    objection = find_objection(list_services(whole), find_node(nodes, name), states)
+    return objection and objection.service.kind
+
+
+@pytest.mark.parametrize(
+    ("document", "spare"),
+    [
+        *((besu(total), spare) for total, spare in {3: 1, 4: 1, 5: 1, 6: 2, 7: 2, 9: 3}.items()),
+        (besu(5, "clique"), 2),
+        (QUORUM, 1),
+        (fabric(1, orderers=3), 1),
+        (fabric(1, orderers=4), 1),
+        (fabric(1, orderers=5), 2),
+        (INDY, 1),
+        (change(INDY, ("organizations.1.indy.stewards", 6)), 1),
+        (change(INDY, ("organizations.1.indy.stewards", 7)), 2),
+        (SUBSTRATE, 1),
+        (change(SUBSTRATE, ("organizations.0.substrate.validators", 4)), 1),
+    ],
+)
+@pytest.mark.parametrize("state", ["down", "unknown"])
+def test_a_voter_stops_only_while_a_quorum_remains(document, spare, state):
+    first, *others = map(str, list_services(network(document))[0].quorum.parts)
+    assert judge(document, first, **{state: others[: spare - 1]}) is None
+    assert judge(document, first, **{state: others[:spare]}) == "consensus"
+
+
+def test_down_nodes_stop_although_the_quorum_is_lost():
+    down = ["validator-3", "validator-4"]
+    assert judge(BESU, "validator-4", down) is None
+    assert judge(BESU, "validator-1", down) == "consensus"
+
+
+def test_the_objection_names_the_quorum_and_missing_nodes():
+    nodes = list_ledger_nodes(network(BESU))
+    states = {**dict.fromkeys(nodes, "working"), nodes[3]: "down"}
+    assert str(find_objection(list_services(network(BESU)), nodes[0], states)) == (
+        "the ledger needs a quorum of 3 of 4 validators, and validator-4 of supplychain is down"
+    )
+
+
+def test_one_of_two_orderers_stops_unless_the_other_is_down():
+    assert judge(fabric(1, orderers=2), "orderer1") is None
+    assert judge(fabric(1, orderers=2), "orderer1", unknown=["orderer2"]) is None
+    assert judge(fabric(1, orderers=2), "orderer1", down=["orderer2"]) == "consensus"
+
+
+def test_peers_stop_as_the_endorsement_policy_permits():
+    assert judge(fabric(2, 2), "peer0 of a", down=["peer0 of b"]) is None
+    assert judge(fabric(2, 2), "peer0 of a", down=["peer1 of a"]) == "endorsement"
+    assert judge(fabric(2, 1), "peer0 of a", unknown=["peer0 of b"]) is None
+    assert judge(fabric(1, 1, 1), "peer0 of a") is None
+    assert judge(fabric(1, 1, 1), "peer0 of a", down=["cc-assets of c"]) == "endorsement"
+    anyone = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
+    assert judge(fabric(1, 1, 1, policy=anyone), "peer0 of a", down=["peer0 of c"]) is None
+    assert judge(fabric(2, 1, 1, policy=anyone), "peer0 of a", down=["peer1 of a"]) == "access"
+
+
+@pytest.mark.parametrize(
+    ("document", "name", "paused"),
+    [
+        (BESU, "validator-1", []),
+        (besu(1), "validator-1", ["the ledger"]),
+        (fabric(2, orderers=2), "orderer2", ["channel allchannel"]),
+        (fabric(2, 1), "peer0 of a", []),
+        (fabric(2, 1), "peer0 of b", ["chaincode assets on channel allchannel"]),
+        (fabric(1, 1, 1), "peer0 of b", []),
+        (fabric(1, 1), "cc-assets of b", []),
+        (CORDA, "notary-supplychain-1", ["notarization by notary-supplychain-1"]),
+        (ENTERPRISE, "notary-supplychain-1", ["notarization by notary-supplychain-1"]),
+    ],
+)
+def test_services_without_a_spare_node_pause(document, name, paused):
+    whole = network(document)
+    effects = list_pauses(whole, {find_node(list_ledger_nodes(whole), name).id})
+    assert [effect.subject for effect in effects if effect.kind == "warning"] == paused
+
+
+def list_lanes(document):
+    whole = network(document)
+    return [list(map(str, lane)) for lane in plan_lanes(list_services(whole), list_stoppable_nodes(whole))]
+
+
+def test_nodes_that_weaken_one_quorum_share_a_lane():
+    orderers = ["orderer1 of a", "orderer2 of a", "orderer3 of a"]
+    assert list_lanes(fabric(2, 2)) == [orderers, ["peer0 of a", "peer1 of a"], ["peer0 of b", "peer1 of b"]]
+    assert list_lanes(fabric(2, 1, 1)) == [orderers, ["peer0 of a", "peer1 of a"], ["peer0 of b", "peer0 of c"]]
+
+
+def test_down_nodes_are_first_and_leaders_last():
+    leader, follower, down = list_ledger_nodes(network(FABRIC))[:3]
+    assert sort_lane([leader, follower, down], {down: "down"}, {leader: 1, down: 2}) == [down, follower, leader]
