@@ -16,6 +16,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures
+from bevel_tui.platforms.ethereum.rpc_interfaces import TOKEN_PORT
 from bevel_tui.records.steps import ReleaseStep
 from tests.contract.rendering import from_bevels_charts
 from tests.platforms.ethereum.networks import as_open
@@ -54,6 +55,12 @@ def test_only_the_open_form_is_reported(make: Callable[..., Network], tmp_path: 
         objects = render_member(network, tmp_path / str(number))
         codes.append({exposure.code for exposure in find_exposures(network, network.organizations[0], objects)})
     assert codes == [{"exposure-admin-port", "exposure-known-password"}, set()]
+
+
+@both
+def test_routes_with_a_token_lead_only_to_its_check(make: Callable[..., Network], tmp_path: Path) -> None:
+    mappings = render_member(make(exposure={"rpc": "token"}), tmp_path).of("Mapping")
+    assert [mapping["spec"]["service"].rpartition(":")[2] for mapping in mappings] == [str(TOKEN_PORT)] * 2
 
 
 def test_geth_gets_its_socket_and_no_stray_argument(tmp_path: Path) -> None:

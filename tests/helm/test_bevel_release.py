@@ -14,10 +14,10 @@ from bevel_tui import api, locations
 from bevel_tui.helm import bevel_release, chart_archive, download
 from bevel_tui.helm.chart_sources import ChartLocator, parse
 from bevel_tui.network.model import ChartSource
-from bevel_tui.records.chart_files import pack
+from bevel_tui.records.chart_files import digest, pack
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep
-from tests.helm.releases import FILES, GATHERED, make_archive, serve_release
+from tests.helm.releases import DISK, FILES, GATHERED, make_archive, serve_release
 from tests.web import Web
 
 ROOT = Path(__file__).parents[2]
@@ -92,6 +92,17 @@ async def test_damaged_cache_is_downloaded_again(github: Web, damage: bytes) -> 
     cached.write_bytes(damage)
     assert await find_node() == await find_node() == GATHERED
     assert github.paths().count("/tag") == 2
+
+
+async def test_cache_with_one_damaged_chart_is_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
+    pins = {"node": bevel_release.Pin("1.1.0", digest(GATHERED)), "disk": bevel_release.Pin("1.0.0", digest(DISK))}
+    with serve_release(monkeypatch, pins):
+        await find_node()
+        assert ChartLocator().bevel.is_cached()
+        (cached,) = locations.charts().iterdir()
+        whole_chart = {f"disk/{path}": content for path, content in DISK.items()}
+        cached.write_bytes(pack({**whole_chart, "node/Chart.yaml": GATHERED["Chart.yaml"]}, "charts"))
+        assert await find_node() == GATHERED
 
 
 async def test_unwritable_cache_is_no_error(github: Web) -> None:
