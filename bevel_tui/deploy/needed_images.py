@@ -6,25 +6,23 @@ Helm renders the real charts, because placeholder charts know neither the user's
 from __future__ import annotations
 
 import asyncio
-import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from pathlib import Path
 from typing import Any
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.gateways.chart_versions import CHARTS
 from bevel_tui.helm.bevel_release import load_release
 from bevel_tui.helm.download import hide_credentials
-from bevel_tui.helm.driver import HelmDriver, Operation
+from bevel_tui.helm.driver import HelmDriver
 from bevel_tui.helm.release_charts import ReleaseCharts
-from bevel_tui.helm.release_records import objects
+from bevel_tui.helm.render_release import render_release
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import list_job_rules
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object, get_pod_spec
-from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
+from bevel_tui.records.steps import ReleaseStep
 
 #: Helm processes at the same time
 _PROCESSES = 4
@@ -67,8 +65,9 @@ async def list_images(
     limit = asyncio.Semaphore(_PROCESSES)
 
     async def read_release(step: ReleaseStep) -> list[NeededImage]:
+        without_rules = replace(step, values=pod_policy.extend_policy(step.values, rules=[]))
         async with limit:
-            rendered = await _render(step, charts, driver)
+            rendered = await render_release(without_rules, charts, driver)
         return [image for manifest in rendered for image in _read_images(manifest, pod_policy.read_policy(step.values))]
 
     images = {image for listed in await gather_all(map(read_release, samples.values())) for image in listed}
@@ -86,32 +85,6 @@ def _find_images(values: Any, path: str = "") -> Iterator[str]:
             yield from _find_images(value, f"{path}.{key}")
     elif "image" in path.lower():
         yield f"{path}={values}"
-
-
-async def _render(step: ReleaseStep, charts: ReleaseCharts, driver: HelmDriver) -> Sequence[Object]:
-    """The objects of a release without the rules of its pod policy."""
-    values = pod_policy.extend_policy(_fill_placeholders(step.values), rules=[])
-    with tempfile.TemporaryDirectory() as folder:
-        chart = await charts.prepare(replace(step, values=values), Path(folder), {})
-        operation = Operation(
-            verb="install",
-            release=step.release,
-            namespace=str(step.namespace),
-            kubeconfig=None,
-            context="",
-            chart=chart,
-            values=values,
-        )
-        return list(objects(await driver.render(operation)))
-
-
-def _fill_placeholders(value: Any) -> Any:
-    """No image depends on a secret or on a fact of a cluster."""
-    if isinstance(value, ClusterFact | ObjectValue | SecretValue):
-        return {} if isinstance(value, ClusterFact) and value.what == "parameters" else "unknown"
-    if isinstance(value, Mapping):
-        return {key: _fill_placeholders(item) for key, item in value.items()}
-    return [_fill_placeholders(item) for item in value] if isinstance(value, list | tuple) else value
 
 
 def _read_images(manifest: Object, policy: Mapping[str, Any]) -> Iterator[NeededImage]:

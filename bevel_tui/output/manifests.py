@@ -1,0 +1,59 @@
+"""The manifests of a node for a reader: scripts and configuration files keep their lines."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+import yaml
+
+from bevel_tui.records.network import BEVEL_DEFAULTS
+
+if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.network.model import Network
+    from bevel_tui.records.objects import Object
+
+
+class _Dumper(yaml.SafeDumper):
+    def ignore_aliases(self, data: Any) -> bool:
+        return True
+
+    def choose_scalar_style(self) -> str:
+        """PyYAML would put a text on one line if it has a tab, or a blank at the end of a line."""
+        text = str(getattr(self.event, "value", ""))
+        if "\n" in text.strip() and text.replace("\n", "").replace("\t", "").isprintable():
+            return "|"
+        return str(super().choose_scalar_style())
+
+
+def format_manifests(manifests: Sequence[Object]) -> str:
+    """YAML documents, each after ``---``."""
+    return str(
+        yaml.dump_all(
+            manifests, Dumper=_Dumper, sort_keys=False, allow_unicode=True, explicit_start=True, width=1 << 16
+        )
+    )
+
+
+async def print_manifests(network: Network, name: str, options: RunOptions, *, as_json: bool) -> None:
+    """Print the objects of a node or release as YAML, or as a Kubernetes List. Notes go to stderr. Raises BevelError."""
+    from bevel_tui.api.manifests import find_release, render_manifests
+
+    manifests = await render_manifests(network, find_release(network, name), options, progress=_write_note)
+    if as_json:
+        sys.stdout.write(json.dumps({"apiVersion": "v1", "kind": "List", "items": manifests}, indent=2) + "\n")
+    else:
+        sys.stdout.write(format_manifests(manifests))
+    _write_note("note: secrets are masked, and values from clusters are `unknown` or empty. Do not apply this output.")
+    if network.defaults is None:
+        _write_note(
+            "note: these are the manifests of a new network. For a running one, state its `platform.version` and "
+            f"`defaults` ({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it)."
+        )
+
+
+def _write_note(text: str) -> None:
+    sys.stderr.write(f"{text}\n")
