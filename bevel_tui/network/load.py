@@ -7,7 +7,7 @@ to other contexts.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -199,9 +199,10 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
     if not isinstance(tree.data, dict):
         problems.append(Problem("error", "type", (), "must be a mapping of `key: value` lines at the top level"))
         return None, problems
-    network, refused = _build_network(tree.data, tree.texts, folder)
+    network, errors = _build_network(tree.data, folder)
     if network is not None:
         return network, problems + rules.problems(network)
+    refused = validation_messages.translate_errors(_judge_intended_values(tree, errors), tree.texts)
     problems += refused
     patched = _replace_invalid_values(tree.data, refused)
     network = _build_network(patched)[0] if patched is not None else None
@@ -211,13 +212,28 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
     return None, validation_messages.without_echoes(problems)
 
 
-def _build_network(
-    data: Any, texts: Mapping[YamlPath, str] | None = None, folder: Path | None = None
-) -> tuple[Network | None, list[Problem]]:
+def _build_network(data: Any, folder: Path | None = None) -> tuple[Network | None, Sequence[Mapping[str, Any]]]:
     try:
         return Network.model_validate(data, strict=True, context=folder), []
     except ValidationError as exc:
-        return None, validation_messages.translate_errors(exc.errors(include_url=False), texts)
+        return None, exc.errors(include_url=False)
+
+
+def _judge_intended_values(tree: Tree, errors: Sequence[Mapping[str, Any]]) -> Sequence[Mapping[str, Any]]:
+    """Where the right type would not help, replace the error about the type by the one that would follow."""
+    retyped, locations = _thaw_value(tree.data), set()
+    for error in errors:
+        intended = validation_messages.find_intended_value(error, tree.texts)
+        path = validation_messages.path_of(error["loc"])
+        if intended is not None and _get_value(retyped, path) is not None:
+            _get_value(retyped, path[:-1])[path[-1]] = intended
+            locations.add(error["loc"])
+    if not locations:
+        return errors
+    following = {
+        error["loc"]: error for error in _build_network(_freeze_value(retyped))[1] if error["loc"] in locations
+    }
+    return [following.get(error["loc"], error) for error in errors]
 
 
 def _do_overlap(first: YamlPath, second: YamlPath) -> bool:

@@ -5,7 +5,10 @@ The sentences repeat a value only if its field cannot hold a secret.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from decimal import Decimal
 from typing import Any
 
 from pydantic import ValidationError
@@ -14,9 +17,12 @@ from bevel_tui.network import schema
 from bevel_tui.records import pods
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, printable
 from bevel_tui.records.spelling_suggestions import find_nearest, format_value, suggest_word
+from bevel_tui.records.strict_yaml_parser import scalar
 
 #: unions with a discriminator field: pydantic adds its value to the path, YAML paths do not contain it
 TAGGED: dict[YamlPath, str] = {("platform",): "type"}
+#: ends the location of each error of a field that takes one of several patterns
+_ALTERNATIVE = "constrained-str"
 
 _NAME = "can contain only lower-case letters, digits and hyphens, and must start and end with a letter or digit"
 _WORD = "can contain only lower-case letters, digits and hyphens, must start with a letter, and must end with a letter or digit"
@@ -75,7 +81,65 @@ def translate_errors(errors: Iterable[Mapping[str, Any]], texts: Mapping[YamlPat
 
     `texts` are numbers as the document writes them, by path.
     """
-    return [_translate_error(e, texts or {}) for e in errors if not _is_consequence(e)]
+    problems: list[Problem] = []
+    for e in errors:
+        if _is_consequence(e):
+            continue
+        problem = _translate_error(e, texts or {})
+        if e["loc"][-1:] != (_ALTERNATIVE,) or not problems or problems[-1].path != problem.path:
+            problems.append(problem)
+        elif problem != problems[-1]:
+            problems[-1] = replace(problem, message=f"{problems[-1].message}, or it {problem.message}")
+    return problems
+
+
+def find_intended_value(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> object:
+    """The refused scalar in the type that its field needs, such as "3.1" for 3.1, or 4 for "4". None if it has no such form."""
+    value, path = e["input"], path_of(e["loc"])
+    if not isinstance(value, str | int | float):
+        return None
+    text = value if isinstance(value, str) else texts.get(path) or format_value(value)
+    match e["type"]:
+        case "string_type":
+            return text
+        case "int_type":
+            return _read_integer(text)
+        case "float_type" if type(scalar(text)) in (int, float):
+            return scalar(text)
+        case "bool_type" if isinstance(scalar(text), bool):
+            return scalar(text)
+        case "literal_error":
+            return next((choice for choice in _list_choices(path, e) if str(choice) == text), None)
+    return None
+
+
+def _read_integer(text: str) -> int | None:
+    """The integer in forms that YAML takes for a fraction or a string: 3e7, 1_000, or one with very many digits."""
+    if re.fullmatch(r"0x[0-9a-fA-F]{1,64}", text):
+        return int(text, 16)
+    if not re.fullmatch(r"[-+]?[0-9][0-9_]{0,99}(\.[0-9]{0,40})?([eE]\+?[0-9]{1,2})?", text):
+        return None
+    number = Decimal(text.replace("_", ""))
+    return int(number) if number == int(number) else None
+
+
+def _list_choices(path: YamlPath, e: Mapping[str, Any]) -> list[object]:
+    """The values of a field with choices. Several platforms have a field of one name; the error is about one of them."""
+    constants = (c for node in schema.at(path) for c in node.get("enum", [node.get("const")]) if c is not None)
+    keys = (c for node in schema.at(path[:-1]) for c in node.get("propertyNames", {}).get("enum", ()))
+    candidates = keys if e["loc"][-1] == "[key]" else constants
+    return [c for c in dict.fromkeys(candidates) if repr(c) in str(e["ctx"]["expected"])]
+
+
+def _advise_spelling(value: object, intended: object) -> str:
+    """How to write `value` so that YAML reads it as `intended`."""
+    if intended is None:
+        return ""
+    if isinstance(intended, str):
+        return f"; put it in quotes: {format_value(intended)}"
+    if isinstance(value, str) and type(scalar(value)) is type(intended):
+        return "; remove the quotes"
+    return f"; write {format_value(intended)}"
 
 
 def without_echoes(found: list[Problem]) -> list[Problem]:
@@ -96,7 +160,7 @@ def path_of(loc: tuple[int | str, ...]) -> YamlPath:
     parts = list(loc)
     while parts:
         part = parts.pop(0)
-        if part == "[key]":
+        if part in ("[key]", _ALTERNATIVE):
             continue
         path = (*path, part)
         if path in TAGGED and parts:
@@ -106,14 +170,15 @@ def path_of(loc: tuple[int | str, ...]) -> YamlPath:
 
 def _translate_error(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Problem:
     path, kind = path_of(e["loc"]), e["type"]
-    if path in texts:
+    advice = _advise_spelling(e["input"], find_intended_value(e, texts))
+    if path in texts and isinstance(e["input"], int | float):
         e = {**e, "input": _NumberAsWritten(texts[path])}
     if kind == "missing":
         return error("missing", path[:-1], f"`{path[-1]}` is missing{_describe_field(path)}", str(path[-1]))
     if kind == "extra_forbidden":
         return _explain_unknown_key(path, e)
     if kind in ("union_tag_not_found", "union_tag_invalid"):
-        return _explain_tag(path, e)
+        return _explain_tag(path, e, texts)
     if e["input"] is None and kind != "value_error":
         return error("type", path, "is empty; add a value or remove the line")
     if _is_secret(path):
@@ -121,7 +186,7 @@ def _translate_error(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Pro
     return error(
         "type" if kind.endswith(("_type", "_parsing", "_from_float")) else "value",
         path,
-        _explain_invalid_value(path, e),
+        _explain_invalid_value(path, e) + advice,
     )
 
 
@@ -151,7 +216,7 @@ def _explain_unknown_key(path: YamlPath, e: Mapping[str, Any]) -> Problem:
     )
 
 
-def _explain_tag(path: YamlPath, e: Mapping[str, Any]) -> Problem:
+def _explain_tag(path: YamlPath, e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Problem:
     field = TAGGED.get(path, "type")
     allowed_types = [
         c.strip().strip("'") for c in str(e.get("ctx", {}).get("expected_tags", "")).split(",") if c.strip()
@@ -163,9 +228,8 @@ def _explain_tag(path: YamlPath, e: Mapping[str, Any]) -> Problem:
         return error("missing", path, f"`{field}` is missing: specify one of {', '.join(allowed_types)}", field)
     close = find_nearest(stated_type, allowed_types) if isinstance(stated_type, str) else None
     guess = f"; did you mean {close}?" if close else ""
-    return error(
-        "value", (*path, field), f"must be one of {', '.join(allowed_types)}, not {format_value(stated_type)}{guess}"
-    )
+    written = texts.get((*path, field)) or format_value(stated_type)
+    return error("value", (*path, field), f"must be one of {', '.join(allowed_types)}, not {written}{guess}")
 
 
 def _is_secret(path: YamlPath) -> bool:
@@ -206,9 +270,7 @@ def _explain_invalid_value(path: YamlPath, e: Mapping[str, Any]) -> str:
     kind, value, ctx = e["type"], e["input"], e.get("ctx", {})
     match kind:
         case "string_type":
-            number = isinstance(value, int | float) and not isinstance(value, bool)
-            quote = f'; put it in quotes: "{format_value(value)}"' if number else ""
-            return f"must be a string, not {_describe_type(value)}{quote}"
+            return f"must be a string, not {_describe_type(value)}"
         case "int_type" | "int_parsing" | "int_from_float":
             return f"must be an integer, not {_describe_type(value)}"
         case "float_type" | "float_parsing":
@@ -224,13 +286,13 @@ def _explain_invalid_value(path: YamlPath, e: Mapping[str, Any]) -> str:
         case "model_type" | "model_attributes_type" | "dict_type":
             return f"must be a mapping (lines of `key: value`), not {_describe_type(value)}"
         case "literal_error":
-            # several platforms have a field of this name; the error is about one of them
-            constants = (c for node in schema.at(path) for c in node.get("enum", [node.get("const")]) if c is not None)
-            allowed_values = [c for c in dict.fromkeys(constants) if repr(c) in str(ctx.get("expected"))]
-            close = find_nearest(value, allowed_values) if isinstance(value, str) and len(allowed_values) > 1 else None
+            choices = [str(choice) for choice in _list_choices(path, e)]
+            is_mistyped = isinstance(value, str) and len(choices) > 1 and value not in choices
+            close = find_nearest(value, choices) if is_mistyped else None
             guess = f"; did you mean {close}?" if close else ""
-            quote = "; put it in quotes" if isinstance(value, int | float) else ""
-            return f"must be {'one of ' if len(allowed_values) > 1 else ''}{', '.join(allowed_values)}, not {format_value(value)}{guess or quote}"
+            return (
+                f"must be {'one of ' if len(choices) > 1 else ''}{', '.join(choices)}, not {format_value(value)}{guess}"
+            )
         case "string_pattern_mismatch":
             pattern = ctx["pattern"]
             repeated = f": {format_value(value)}" if pattern in _SHOWN else ""

@@ -7,6 +7,7 @@ key by key, and all other values are replaced.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Annotated, Any, Literal
@@ -55,9 +56,15 @@ def _check_cores(text: str) -> str:
 
 def _check_bytes(text: str) -> str:
     # Kubernetes accepts 512m and 512, which are half a byte and 512 bytes
-    if (number(text) or 0) < 10**6:
-        raise ValueError("must be a size with a unit, such as 512Mi or 4Gi")
-    return text
+    if (number(text) or 0) >= 10**6:
+        return text
+    with_unit = re.fullmatch(r" *([0-9]+(?:[.,][0-9]+)?) *([kmgtp])i?b? *", text, re.IGNORECASE)
+    if with_unit is None:
+        raise ValueError("must be a size such as 512Mi or 4Gi: a positive number, directly followed by Mi, Gi or Ti")
+    spelling = f"{with_unit[1].replace(',', '.')}{with_unit[2].upper()}i"
+    if quantity(spelling) < 10**6:
+        raise ValueError("must be at least 1Mi")
+    raise ValueError(f"is not a size as Kubernetes writes it; did you mean {spelling}?")
 
 
 Cores = Annotated[

@@ -19,7 +19,10 @@ def quantity(text: object) -> Decimal:
     match = QUANTITY.fullmatch(str(text))
     if not match:
         raise ValueError(f"{text!r} is not a quantity")
-    return Decimal(match[1]) * (Decimal(10) ** int(match[2]) if match[2] else FACTORS[match[3] or ""])
+    try:
+        return Decimal(match[1]) * (Decimal(10) ** int(match[2]) if match[2] else FACTORS[match[3] or ""])
+    except ArithmeticError:
+        raise ValueError(f"{text!r} is too large") from None
 
 
 def number(text: object) -> float | None:

@@ -141,7 +141,7 @@ def test_documents_that_are_no_mapping(text: str) -> None:
         ),
         ("platform.type", ..., "platform (line 4): `type` is missing: specify one of besu, fabric"),
         ("platform", "besu", "must be a mapping"),
-        ("platform.chain_id", "1", "must be an integer, not a string"),
+        ("platform.chain_id", "1", "must be an integer, not a string; remove the quotes"),
         ("platform.chain_id", True, "must be an integer, not the boolean true"),
         ("platform.chain_id", 1.5, "must be an integer, not the number 1.5"),
         ("platform.chain_id", 0, "must be at least 1, not 0"),

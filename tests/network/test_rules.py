@@ -211,6 +211,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("organizations.1.name", "coldstorage")], set()),
     (BESU, [("monitoring", None)], {(W, "monitoring-empty", "monitoring")}),
     (BESU, [("pods", {"roles": {"peer": {"volume": "1Gi"}}})], {(W, "role-unused", "pods.roles.peer")}),
+    (BESU, [("pods.resources.limits.memory", "4Mi")], {(W, "amount-unlikely", "pods.resources.limits.memory")}),
     (BESU, [("pods", {"roles": {"job": {"values": {"a": 1}}}})], {(E, "values-refused", "pods.roles.job.values")}),
     (BESU, [("pods", {"labels": {"job-name": "a"}})], {(E, "label-reserved", "pods.labels.job-name")}),
     (INDY, [("pods", {"network_policy": True})], {(E, "pod-policy-platform", "pods.network_policy")}),

@@ -14,6 +14,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note, merge_notes
 from bevel_tui.platforms.common.supported_node_versions import parse_version
 from bevel_tui.records.network import CURRENT_DEFAULTS
+from bevel_tui.records.preset_problem import printable
 
 #: places of the notes about the version that the preset has in place of the file's
 _VERSION_PLACES = ("network.version", "network")
@@ -27,6 +28,8 @@ def use_current_defaults(imported: Imported) -> Imported:
     if version != former:
         notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_PLACES}]
         text = f"the preset uses the maintained version {version}; to deploy {former}, set platform.version and defaults: 2024"
+        if imported.file_version not in ("", former):
+            text = f"bevel-tui cannot deploy the file's version {printable(imported.file_version)}, so the preset uses the maintained version {version}"
         notes.append(Note("changed", "network.version", text))
     if network.defaults == CURRENT_DEFAULTS:
         text = "a new network gets the cluster's StorageClass and the pods and volumes of today; for those of Bevel's charts, set defaults: 2024"

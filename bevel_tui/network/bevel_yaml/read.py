@@ -70,12 +70,14 @@ def read_comment(line: str) -> str | None:
 class Imported:
     """The Network from a network.yaml, and the notes for the user, sorted and merged.
 
-    `mirror` is the private registry from which the playbooks would pull Bevel's images.
+    `mirror` is the private registry from which the playbooks would pull Bevel's images. `file_version` is the version in
+    the file, which `network` lacks if no node starts with it.
     """
 
     network: Network
     notes: tuple[Note, ...]
     mirror: str | None = None
+    file_version: str = ""
 
 
 def read_network_yaml(text: str, *, source: str = "network.yaml", options: Options | None = None) -> Imported:
@@ -100,7 +102,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
         raise BevelError(
             Code.NETWORK_YAML, f"{source_name} cannot be imported: {count}", details=tuple(map(str, refused))
         )
-    return Imported(network, notes, shared.find_mirror(reading))
+    return Imported(network, notes, shared.find_mirror(reading), reading.network.text("version"))
 
 
 def format_header(notes: tuple[Note, ...], source: str) -> str:

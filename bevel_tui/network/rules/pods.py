@@ -9,8 +9,9 @@ from typing import Any
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.pods import PUBLIC_REGISTRIES, Pods, PodSettings
+from bevel_tui.records.pods import PUBLIC_REGISTRIES, RESOURCE_FIELDS, Pods, PodSettings, Resources, Role
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.quantities import quantity
 
 #: the names of refused values at any depth, and what to do instead
 _REFUSED_VALUES = {
@@ -26,6 +27,10 @@ _REFUSED_VALUES = {
 }
 #: labels by which the charts' Services and bevel-tui select pods
 _SELECTING_LABELS = re.compile(r"bevel-tui\.dev/.*|(batch\.kubernetes\.io/)?(job-name|controller-uid)")
+#: amounts outside these bounds get a warning
+_LEAST_LIMITS = {"cpu": "10m", "memory": "16Mi"}
+_MOST_REQUESTS = {"cpu": "96", "memory": "200Gi"}
+_VOLUMES = ("100Mi", "64Ti")
 
 
 def _list_pods(network: Network) -> Iterator[tuple[YamlPath, Pods]]:
@@ -119,4 +124,43 @@ def check_mirror(network: Network) -> Iterator[Problem]:
         )
 
 
-RULES = (check_roles, check_values, check_labels, check_platform, check_mirror)
+def check_amounts(network: Network) -> Iterator[Problem]:
+    """An amount that is far too small or too large usually has the wrong unit."""
+    for path, settings in _list_places(network):
+        for field in RESOURCE_FIELDS.values():
+            resources: Resources = getattr(settings, field)
+            for name, most in _MOST_REQUESTS.items():
+                limit, request = getattr(resources.limits, name), getattr(resources.requests, name)
+                if limit and quantity(limit) < quantity(least := _find_least_limit(network, path, field, name)):
+                    message = f"containers with a {name} limit of {limit} will hardly start; they need at least {least}"
+                    yield warning("amount-unlikely", (*path, field, "limits", name), message)
+                if request and quantity(request) > quantity(most):
+                    message = f"hardly any Kubernetes node has room for a {name} request of {request}; check its unit"
+                    yield warning("amount-unlikely", (*path, field, "requests", name), message)
+        for field in ("volume", "database_volume"):
+            size = getattr(settings, field)
+            if size and not quantity(_VOLUMES[0]) <= quantity(size) <= quantity(_VOLUMES[1]):
+                message = f"a volume of {size} is unlikely to work; check its unit"
+                yield warning("amount-unlikely", (*path, field), message)
+
+
+def _find_least_limit(network: Network, path: YamlPath, field: str, name: str) -> str:
+    """The largest request with the size ``small`` among the containers that a place concerns."""
+    defaults = platform(network.platform.type).pod_defaults
+    sizes = []
+    if defaults is not None and field == "resources":
+        roles = (
+            {path[-1]} if "roles" in path else set(find_roles(network).values()) - _list_limited_roles(network, name)
+        )
+        sizes = [by_size["small"] for role, by_size in defaults.resources.items() if role in roles]
+    elif defaults is not None and field == "database_resources":
+        sizes = [defaults.database_resources["small"]]
+    return max((_LEAST_LIMITS[name], *(str(getattr(size.requests, name)) for size in sizes)), key=quantity)
+
+
+def _list_limited_roles(network: Network, name: str) -> set[Role]:
+    places = (place for _, pods in _list_pods(network) for place in pods.roles.items())
+    return {role for role, settings in places if getattr(settings.resources.limits, name)}
+
+
+RULES = (check_roles, check_values, check_labels, check_platform, check_mirror, check_amounts)

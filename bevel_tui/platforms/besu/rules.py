@@ -12,7 +12,7 @@ from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.platforms.ethereum import rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, YamlPath, error
+from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
 
 #: release names end with a number, and `validator-1` is part of `validator-10`
 MOST_PER_ROLE = 9
@@ -119,8 +119,22 @@ def check_genesis(network: Network) -> Iterator[Problem]:
         yield error("fork-unsupported", ("platform", "evm_version"), message)
     addresses = [account.address.lower() for account in besu.accounts]
     for index, address in enumerate(addresses):
+        path, stated = ("platform", "accounts", index, "address"), besu.accounts[index].address
         if address in addresses[:index]:
-            yield error("account-twice", ("platform", "accounts", index, "address"), f"{address} is listed twice")
+            yield error("account-twice", path, f"{address} is listed twice")
+        elif _has_wrong_checksum(stated):
+            message = f"the capital letters of {stated} do not match its checksum, so the address is probably mistyped"
+            yield warning("account-checksum", path, message)
+
+
+def _has_wrong_checksum(address: str) -> bool:
+    """Only an address with both small and capital letters has a checksum (EIP-55)."""
+    digits = address.removeprefix("0x")
+    if digits in (digits.lower(), digits.upper()):
+        return False
+    from eth_utils.address import is_checksum_address
+
+    return not is_checksum_address(address)
 
 
 def check_allowlist(network: Network) -> Iterator[Problem]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common import certificate_names, organizations
@@ -93,10 +94,14 @@ def transaction_manager(network: Network) -> Iterator[Problem]:
 
 
 def check_version(network: Network) -> Iterator[Problem]:
-    """The chart must be able to start the nodes."""
+    """The chart must be able to start the nodes. Any tag is allowed, but one that resembles a version may be mistyped."""
     if isinstance(network.platform, Besu | Quorum):
         title = "Besu" if isinstance(network.platform, Besu) else "GoQuorum"
         yield from report_obstacle(network, title, node_versions.find_obstacle_of(network))
+        tag = network.platform.version
+        if re.search(r"[0-9]\.|\.[0-9]", tag) and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+(-.+)?", tag):
+            message = f"{tag} is not the version of a release of {title}, which consists of three numbers"
+            yield warning("version-unlikely", ("platform", "version"), message)
 
 
 def check_certificate_names(network: Network) -> Iterator[Problem]:

@@ -44,6 +44,14 @@ def test_an_old_version_becomes_the_current_one(tmp_path: Path, stated: str, ver
     assert "defaults: 2026" in list_paths(imported, "changed")
 
 
+def test_the_note_names_the_version_in_the_file(tmp_path: Path) -> None:
+    services = {"validators": [{"name": f"validator{number}"} for number in range(4)]}
+    imported = import_file(tmp_path, "besu", services, version="22.10.2", config={"consensus": "qbft"})
+    (message,) = [note.message for note in imported.notes if (note.kind, note.path) == ("changed", "network.version")]
+    assert "22.10.2" in message
+    assert "23.10.2" not in message
+
+
 def test_labels_and_a_private_registry_are_carried_over(tmp_path: Path) -> None:
     env = {"proxy": "none", "labels": {"deployment": {"team": "ledger"}, "service": {"a": "b"}, "pvc": {}}}
     imported = import_fabric(tmp_path, env=env, docker={"url": "https://registry.example.test/bevel/"})
