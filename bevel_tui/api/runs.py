@@ -157,5 +157,5 @@ def prepare() -> None:
     """Import the modules for cluster access. This takes half a second, so a program can do it on another thread."""
     import importlib
 
-    for name in ("bevel_tui.watch.watch", "bevel_tui.kube.client", "aiohttp"):
+    for name in ("bevel_tui.watch.watch", "bevel_tui.kube.client", "bevel_tui.kube.official_client"):
         importlib.import_module(name)

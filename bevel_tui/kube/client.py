@@ -1,8 +1,8 @@
 """Kubernetes client for one cluster and one context: plain JSON in and out. Every error is an `ApiError`.
 
-The client uses JSON trees, as the objects of charts do. The typed models of the official client would take most of
-the start-up time and reject objects that servers accept. Every request goes to the named context;
-the current context of the kubeconfig is never used.
+The client uses JSON trees, as the objects of charts do, and the connection settings of the official client's loader.
+Typed models would take most of the start-up time and reject objects that servers accept. Every request goes to the
+named context; the current context of the kubeconfig is never used.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """TLS context and HTTP headers for a kubeconfig context, built by the rules of client-go.
 
-Python's `ssl` reads client certificates only from files. These exist in a private directory only while it reads them,
-and are removed before the first request.
+The official client creates the TLS context and needs certificates as files. These exist in a private directory only
+while it reads them, and are removed before the first request.
 """
 
 from __future__ import annotations
@@ -167,17 +167,20 @@ def _read_data(body: dict[str, Any], key: str) -> bytes | None:
 
 
 def _build_tls_context(cluster: dict[str, Any], pair: Pair | None) -> ssl.SSLContext:
-    """Return a TLS context with Go's rules. Raises OSError, ValueError."""
+    """Return the official client's TLS context with Go's rules. Raises OSError, ValueError."""
+    from bevel_tui.kube.official_client import Configuration, RESTClientObject
+
     authority = _read_data(cluster, "certificate-authority")
-    context = ssl.create_default_context(cadata=None if authority is None else tls.extract_certificates(authority))
-    if pair is not None:
-        with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
-            certificate_file = _private_file(Path(folder), "client.crt", pair[0])
-            context.load_cert_chain(certificate_file, _private_file(Path(folder), "client.key", pair[1]))
-    if cluster.get("insecure-skip-tls-verify"):
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-    return tls.as_go(context)
+    configuration = Configuration()
+    configuration.verify_ssl = not cluster.get("insecure-skip-tls-verify")
+    configuration.ssl_ca_cert = None
+    if authority is not None:
+        configuration.ca_cert_data = tls.extract_certificates(authority)
+    with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
+        if pair is not None:
+            configuration.cert_file = _private_file(Path(folder), "client.crt", pair[0])
+            configuration.key_file = _private_file(Path(folder), "client.key", pair[1])
+        return tls.as_go(RESTClientObject(configuration).ssl_context)
 
 
 def cluster_for_plugins(entry: validate_context.Entry) -> dict[str, Any]:

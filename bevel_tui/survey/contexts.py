@@ -7,7 +7,6 @@ cause. The survey changes no cluster. Data that may not be read is listed as unr
 from __future__ import annotations
 
 import asyncio
-import importlib
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from dataclasses import replace
@@ -97,8 +96,8 @@ async def survey_contexts(
 
     Closing the generator early cancels all queries.
     """
-    # in a thread, so that the caller can draw the screen meanwhile
-    await asyncio.to_thread(importlib.import_module, "aiohttp")
+    # takes at least 0.3 s; in a thread, so that the caller can draw the screen meanwhile
+    await asyncio.to_thread(_import_client)
     rows = [_new_row(kubeconfig, c) for c in kubeconfig.contexts if contexts is None or c.name in set(contexts)]
     queue: asyncio.Queue[SurveyRow] = asyncio.Queue()
     gate = asyncio.Semaphore(AT_ONCE)
@@ -121,6 +120,14 @@ async def survey_contexts(
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
+
+
+def _import_client() -> None:
+    import aiohttp
+
+    from bevel_tui.kube import official_client
+
+    _ = aiohttp, official_client
 
 
 def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[SurveyRow]:

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 #: packages whose versions a bug report needs
-PACKAGES = ("textual", "rich", "aiohttp", "pydantic", "dnspython", "questionary", "helm-python-sdk")
+PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questionary", "helm-python-sdk")
 #: timeout in seconds for one query to a resolver
 PATIENCE = 5.0
 #: a client certificate that expires within this number of days causes a warning

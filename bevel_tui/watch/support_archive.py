@@ -115,7 +115,7 @@ def _collect_versions(snapshot: Snapshot) -> dict[str, Any]:
     from importlib.metadata import PackageNotFoundError, version
 
     packages = {}
-    for name in ("textual", "pydantic", "aiohttp", "dnspython", "helm-python-sdk"):
+    for name in ("kubernetes", "textual", "pydantic", "aiohttp", "dnspython", "helm-python-sdk"):
         try:
             packages[name] = version(name)
         except PackageNotFoundError:
