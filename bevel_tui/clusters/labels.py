@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.records import network_record
@@ -16,6 +17,10 @@ NETWORK = "bevel-tui.dev/network"
 DIGEST = "bevel-tui.dev/digest"
 #: on a release record: the first digits of the chart's digest. Records of earlier versions do not have it
 CHART = "bevel-tui.dev/chart"
+#: on a release record: the first digits of the digest of the chart with its patches
+PATCHED = "bevel-tui.dev/patched"
+#: on a release record, followed by the name of a patch or a correction: its revision (`plan.corrections`)
+REVISION_PREFIX = "revision.bevel-tui.dev/"
 #: on a release record: another program installed the release, and the user permitted to replace it
 TAKEN_OVER = "bevel-tui.dev/taken-over"
 #: on a release record: its organization is closed to strangers
@@ -35,6 +40,15 @@ HOME = network_record.HOME
 def network_labels(network: str) -> dict[str, str]:
     """Return the labels for an object that bevel-tui creates for a network."""
     return {MANAGED_BY: US, PART_OF: network, NETWORK: network}
+
+
+def read_stored_revisions(labels: Mapping[str, str]) -> dict[str, int]:
+    """Return the revisions of patches and corrections in the labels of a release record."""
+    return {
+        key.removeprefix(REVISION_PREFIX): int(value)
+        for key, value in labels.items()
+        if key.startswith(REVISION_PREFIX) and value.isdecimal()
+    }
 
 
 def is_ours(obj: dict[str, Any], network: str | None = None) -> bool:

@@ -46,6 +46,7 @@ class RunOptions:
     - `retry` (check): seconds for which failed checks are repeated
     - `transaction` (check): also send a transaction without value, if the platform has one
     - `close` (deploy): also close the organizations that an earlier version has left open to strangers
+    - `corrections` (deploy): also upgrade the releases that lack a correction of this version
     - `fail_on_exposure`: a check of exposure fails instead of giving a warning
     """
 
@@ -63,6 +64,7 @@ class RunOptions:
     retry: float = 0.0
     transaction: bool = False
     close: bool = False
+    corrections: bool = False
     fail_on_exposure: bool = False
     helm_per_cluster: int = 8
     helm_processes: int = field(default_factory=_default_helm_processes)

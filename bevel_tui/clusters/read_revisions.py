@@ -3,7 +3,16 @@
 from __future__ import annotations
 
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, TAKEN_OVER
+from bevel_tui.clusters.labels import (
+    CHART,
+    CLOSED,
+    DEFAULTS,
+    DIGEST,
+    NETWORK,
+    PATCHED,
+    TAKEN_OVER,
+    read_stored_revisions,
+)
 from bevel_tui.clusters.release_revision import Record
 
 _RELEASE_PREFIX = "sh.helm.release.v1."
@@ -30,6 +39,8 @@ async def release_records(client: Cluster, namespace: str) -> dict[str, tuple[Re
                 is_closed=CLOSED in labels,
                 has_current_defaults=DEFAULTS in labels,
                 has_chart_label=CHART in labels,
+                patched_digest=labels.get(PATCHED),
+                revisions=read_stored_revisions(labels),
             )
         )
     return {name: tuple(sorted(records, key=lambda r: r.revision)) for name, records in records_by_release.items()}

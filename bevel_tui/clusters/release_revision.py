@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,3 +24,6 @@ class Record:
     #: it was planned with `defaults: 2026`
     has_current_defaults: bool = False
     has_chart_label: bool = False
+    patched_digest: str | None = None
+    #: of its patches and corrections, by their names
+    revisions: Mapping[str, int] = field(default_factory=dict, hash=False)

@@ -3,27 +3,21 @@
 Each installation needs a new copy, because handed-off files are stored in the chart. The copy is one archive in a
 private folder that the caller removes.
 
-A patch changes a chart of Bevel that offers no value for a needed setting. It names the defect that it works around and
-changes as little text as possible. If the chart does not contain the expected text, the patch raises
-BevelError(CHART_RENDER), because an unpatched chart would differ from the plan.
+A patch that does not find the expected text stops the installation, because an unpatched chart would differ from the plan.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import cache
 from pathlib import Path, PurePosixPath
 
 from bevel_tui.helm.large_numbers import default_digits
-from bevel_tui.helm.placement_patch import pod_placement
 from bevel_tui.helm.source_chart import SourceChart
 from bevel_tui.helm.subcharts import normalise
-from bevel_tui.platforms.common import shared_charts
 from bevel_tui.platforms.common.pod_policy import POD_POLICY
-from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
-from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.chart_files import Tree, UnexpectedError, pack, read_metadata
 from bevel_tui.records.errors import BevelError, Code
 
@@ -34,10 +28,9 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
     Raises BevelError(CHART_RENDER) if a patch does not fit, KeyError if unknown.
     """
     patched = dict(tree)
-    # the pod policy is last, so that it sees the pods that other patches add or change
-    for name in sorted(names, key=lambda name: name == POD_POLICY):
+    for name in _order_patches(names):
         try:
-            patched = patches()[name](patched)
+            patched = load_patches()[name].apply(patched)
         except UnexpectedError as error:
             chart_metadata = read_metadata(tree)
             raise BevelError(
@@ -49,13 +42,20 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
     return patched
 
 
-@cache
-def patches() -> Mapping[str, Callable[[Tree], Tree]]:
-    """Return all patches by the names that release steps use."""
-    patches_by_name: dict[str, Callable[[Tree], Tree]] = {POD_PLACEMENT: pod_placement, **shared_charts.PATCHES}
-    for record in PLATFORMS.values():
-        patches_by_name.update(record.chart_patches())
-    return patches_by_name
+def _order_patches(names: Iterable[str]) -> list[str]:
+    """Keep the order, but put predecessors first. The pod policy is last, so that it sees the pods that others add."""
+    listed = sorted(names, key=lambda name: name == POD_POLICY)
+    ordered: list[str] = []
+
+    def add_patch(name: str) -> None:
+        if name in listed and name not in ordered:
+            for predecessor in load_patches()[name].after:
+                add_patch(predecessor)
+            ordered.append(name)
+
+    for name in listed:
+        add_patch(name)
+    return ordered
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,8 +1,8 @@
 """Charts of one run: finds the chart of each release step once, and prepares a copy for each installation.
 
 The engine uses this class as its `Charts`. It selects the source per cluster, because a network may have simulated and
-real clusters, and a real cluster must never get a stand-in. A simulated cluster causes no download: unless a source is
-named, it gets Bevel's charts from the cache, or stand-ins.
+real clusters, and a real cluster must never get a placeholder chart. A simulated cluster causes no download: unless a source is
+named, it gets Bevel's charts from the cache, or placeholder charts.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from bevel_tui.helm.generated_charts import chart_of
 from bevel_tui.helm.private_copy import corrected_content, prepare
 from bevel_tui.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
+from bevel_tui.records.chart_files import digest
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
@@ -38,7 +39,7 @@ class ReleaseCharts:
 
     `ledger` and `gateways` are the sources from the command line, `preset` those from the preset. `simulated` says for
     each cluster, by name, whether it is simulated. `manifests` returns the manifests that a step's chart renders, in
-    reduced form (`plan.chart_manifests`). `stand_ins` requests stand-ins for all releases; clusters that are not
+    reduced form (`plan.chart_manifests`). `stand_ins` requests placeholders for all releases; clusters that are not
     simulated refuse them.
     """
 
@@ -63,17 +64,18 @@ class ReleaseCharts:
         self._stand_ins = stand_ins
         self._locator = locator or ChartLocator()
         self._keeps_stand_ins = False
+        self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}
 
     def report_to(self, report: Callable[[str], None]) -> None:
         """Send the progress of downloads to `report`, as sentences."""
         self._locator.report = report
 
     def keep_stand_ins(self) -> None:
-        """Use stand-ins on simulated clusters even if Bevel's charts are cached."""
+        """Use placeholder charts on simulated clusters even if Bevel's charts are cached."""
         self._keeps_stand_ins = True
 
     def uses_cache(self, step: ReleaseStep) -> bool:
-        """Whether a release on a simulated cluster gets Bevel's cached chart in place of a stand-in."""
+        """Whether a release on a simulated cluster gets Bevel's cached chart in place of a placeholder."""
         if step.origin != "ledger" or self._stand_ins or self._keeps_stand_ins or self._choose(step) != "stand-in":
             return False
         return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
@@ -112,6 +114,16 @@ class ReleaseCharts:
         chart = await self.chart(step)
         prepared = await asyncio.to_thread(prepare, chart, folder, files=files, patches=step.patches)
         return prepared.path
+
+    async def digest_patched(self, step: ReleaseStep) -> str:
+        """Return the digest of a chart with its patches. Raises the same errors as `prepare`."""
+        chart = await self.chart(step)
+        if chart.stand_in or step.origin == "own" or not step.patches:
+            return chart.digest
+        key = (chart.digest, step.patches)
+        if key not in self._patched_digests:
+            self._patched_digests[key] = digest(await asyncio.to_thread(corrected_content, chart, step.patches))
+        return self._patched_digests[key]
 
     async def tree(self, step: ReleaseStep) -> Mapping[str, bytes]:
         """Return the content of the same copy by path, without handed-off files. Raises the same errors as `prepare`."""

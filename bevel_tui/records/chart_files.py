@@ -149,6 +149,19 @@ def templates(tree: Mapping[str, bytes]) -> dict[str, str]:
     }
 
 
+def replace_in(tree: Tree, path: str, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
+    """Like `replace_in_templates`, in one template only."""
+    template = {path: tree[path]} if path in tree else {}
+    return {**tree, **replace_in_templates(template, pattern, new, what=what, times=times)}
+
+
+def replace_all(tree: Tree, *replacements: tuple[str, str, str, int]) -> Tree:
+    """Apply (description, pattern, replacement, number of matches) in order, like `replace_in_templates`."""
+    for what, pattern, new, times in replacements:
+        tree = replace_in_templates(tree, pattern, new, what=what, times=times)
+    return tree
+
+
 def replace_in_templates(tree: Tree, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
     """The chart with `pattern` (multi-line) replaced in its templates. Raises UnexpectedError unless it matches
     exactly `times` times."""

@@ -68,7 +68,7 @@ class Recorded:
 
 @dataclass(frozen=True, slots=True)
 class ClusterFact:
-    """A chart value that only the cluster knows. The engine inserts it before Helm or a stand-in reads the values.
+    """A chart value that only the cluster knows. The engine inserts it before Helm or a placeholder chart reads the values.
 
     `what`:
     - ``provisioner`` (a string) or ``parameters`` (a mapping of strings) of the StorageClass `storage_class`; None is
@@ -258,6 +258,10 @@ class SecretStep(Step):
     secret_type: Literal["Opaque", "kubernetes.io/dockerconfigjson"] = "Opaque"  # noqa: S105 - a type name
     #: data key -> reference; for a docker config: server, username, password, email
     data: tuple[tuple[str, SecretValue | str], ...] = ()
+    #: a pod that reads the Secret only when it starts; it is replaced when the content changes
+    applied_by: ObjectRef | None = None
+    #: why a running network cannot apply other content; empty if it can
+    fixed_reason: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -308,12 +312,37 @@ class PasswordsStep(KeysStep):
 class EarlierForm:
     """The values and patches of a release in an earlier version of bevel-tui.
 
-    A release that is installed in this form counts as unchanged, unless `correction` gives a reason for an upgrade.
+    A release that is installed in this form counts as unchanged, unless `correction` gives a reason for an upgrade. Add
+    no further forms: later changes are marked as a `Correction`.
     """
 
     values: Mapping[str, Any]
     patches: tuple[str, ...]
     correction: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Correction:
+    """An improvement that a running release gets only with an upgrade. Releases store its name, which never changes.
+
+    `reason` tells the owner of a running network, in a sentence, what is wrong without it.
+    """
+
+    name: str
+    reason: str
+    revision: int = 1
+    is_security: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class MarkedChange:
+    """What a correction has changed in one step (`records.corrections`)."""
+
+    correction: Correction
+    has_effect: bool
+    values_before: Mapping[str, Any] = field(repr=False)
+    values_after: Mapping[str, Any] = field(repr=False)
+    added_patches: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -352,6 +381,8 @@ class ReleaseStep(Step):
     stores_in: tuple[ObjectRef, ...] = ()
     #: forms of earlier versions of bevel-tui, the newest first
     earlier: tuple[EarlierForm, ...] = ()
+    #: the parts of `values` and `patches` that a running release may lack, in the order in which they were made
+    corrections: tuple[MarkedChange, ...] = ()
     #: hook Jobs that only these forms have
     earlier_hooks: tuple[ObjectRef, ...] = ()
     #: for a release of an organization that bevel-tui did not deploy: dotted paths of the values that the preset

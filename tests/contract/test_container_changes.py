@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.platforms import substrate
 from bevel_tui.platforms.common import base58, container_changes, pod_policy
 from bevel_tui.platforms.common.container_changes import ContainerChange, change_containers, change_manifest
-from bevel_tui.platforms.substrate import chart_patches
 from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.shell import read_script
 from bevel_tui.records.steps import ReleaseStep
@@ -94,7 +94,7 @@ def test_a_copied_program_runs_with_its_own_libraries(tmp_path: Path) -> None:
     "text", ["12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp", "11z", "QmYwAPJzv5CZsnA625s3Xf2nem"]
 )
 def test_jq_decodes_the_id_of_a_substrate_node(text: str) -> None:
-    program = read_script(chart_patches.__file__, "decode_base58.jq")
+    program = read_script(substrate.__file__, "decode_base58.jq")
     done = subprocess.run(["jq", "-R", program], input=text, capture_output=True, text=True, check=True)
     assert bytes(map(int, done.stdout.split())) == base58.decode(text)
 

@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.helm import private_copy as patches
-from bevel_tui.platforms.corda import chart_patches as corda_patches
+from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
+from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.corda.placeholder_node_chart import REGISTRATION_CHECKED
 from bevel_tui.records.errors import BevelError, Code
 
@@ -38,13 +39,13 @@ def chart(**files: str) -> dict[str, bytes]:
 
 def test_certificates_are_signed_for_as_long_as_the_root() -> None:
     commands = "".join(COMMAND.format(name) for name in ("ambassador", "doorman", "nms"))
-    patched = patches.apply_patches(chart(**{CERTS: commands}), [corda_patches.CERTIFICATE_DAYS])
+    patched = patches.apply_patches(chart(**{CERTS: commands}), [chart_parts.CERTIFICATE_DAYS])
     assert patched[CERTS].decode().count("openssl req -x509 -days 1024 -out ") == 3
 
 
 def test_hooks_name_the_pull_secret() -> None:
     files = {"templates/hooks-pre-install.yaml": HOOK, "templates/statefulset.yaml": POD, "templates/job.yaml": HOOK}
-    patched = patches.apply_patches(chart(**files), [corda_patches.HOOK_PULL_SECRET])
+    patched = patches.apply_patches(chart(**files), [chart_parts.HOOK_PULL_SECRET])
     lines = patched["templates/hooks-pre-install.yaml"].decode().splitlines()
     assert lines[4:8] == [
         "      {{- if .Values.image.pullSecret }}",
@@ -57,7 +58,7 @@ def test_hooks_name_the_pull_secret() -> None:
 
 
 def test_nodes_advertise_their_port() -> None:
-    patched = patches.apply_patches(chart(**{"files/node.conf": CONF}), [corda_patches.ADVERTISED_PORT])
+    patched = patches.apply_patches(chart(**{"files/node.conf": CONF}), [chart_parts.ADVERTISED_PORT])
     assert patched["files/node.conf"].decode().endswith('externalUrlSuffix }}:{{ .Values.global.proxy.p2p }}"]\n')
 
 
@@ -66,7 +67,7 @@ def test_pods_without_an_account_are_placed_too() -> None:
     route = "spec:\n  hostname: {{ .Release.Name }}.example\n"
     pod = "spec:\n  template:\n    spec:\n      hostname: {{ .Release.Name }}db\n"
     files = {"templates/db.yaml": pod, "templates/service.yaml": route}
-    patched = patches.apply_patches(chart(**files), [patches.POD_PLACEMENT])
+    patched = patches.apply_patches(chart(**files), [POD_PLACEMENT])
     assert "      nodeSelector: {{ toJson . }}" in patched["templates/db.yaml"].decode().splitlines()
     assert patched["templates/service.yaml"].decode() == route
 
@@ -74,11 +75,11 @@ def test_pods_without_an_account_are_placed_too() -> None:
 @pytest.mark.parametrize(
     ("name", "files", "words"),
     [
-        (corda_patches.CERTIFICATE_DAYS, {CERTS: COMMAND.format("a")}, "1 times in its templates, not 3"),
-        (corda_patches.CERTIFICATE_DAYS, {}, "0 times"),
-        (corda_patches.HOOK_PULL_SECRET, {"templates/hooks-pre-install.yaml": POD}, "no hook without a pull secret"),
-        (corda_patches.ADVERTISED_PORT, {"files/node.conf": CONF.replace("443", "10002")}, "0 advertised addresses"),
-        (corda_patches.ADVERTISED_PORT, {"files/node.conf": CONF + CONF}, "2 advertised addresses"),
+        (chart_parts.CERTIFICATE_DAYS, {CERTS: COMMAND.format("a")}, "1 times in its templates, not 3"),
+        (chart_parts.CERTIFICATE_DAYS, {}, "0 times"),
+        (chart_parts.HOOK_PULL_SECRET, {"templates/hooks-pre-install.yaml": POD}, "no hook without a pull secret"),
+        (chart_parts.ADVERTISED_PORT, {"files/node.conf": CONF.replace("443", "10002")}, "0 advertised addresses"),
+        (chart_parts.ADVERTISED_PORT, {"files/node.conf": CONF + CONF}, "2 advertised addresses"),
     ],
 )
 def test_another_chart_is_refused(name: str, files: dict[str, str], words: str) -> None:

@@ -14,13 +14,14 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy import entry_points
 from bevel_tui.deploy.backends import Backends, choose_charts
 from bevel_tui.deploy.install import apply_release
-from bevel_tui.helm import private_copy
 from bevel_tui.helm.chart_sources import ChartLocator
 from bevel_tui.helm.release_charts import ReleaseCharts
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.chart_files import pack
 from bevel_tui.records.events import Notice, ReleaseApplied
+from bevel_tui.records.patches import Patch
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 from tests.helm.releases import FILES, GATHERED, make_archive, serve_release
 from tests.web import Web
@@ -98,7 +99,7 @@ async def test_release_from_former_repository_stays_until_changed(
         earlier_version.setattr(apply_release, "CHART", "no-chart-label")
         for release in ("node", "other"):
             assert await operator.deploy(REAL, tmp_path / "node-1.1.0.tgz", release=release)
-    monkeypatch.setattr(private_copy, "patches", lambda: {"note": lambda tree: {**tree, "templates/NOTES.txt": b"new"}})
+    monkeypatch.setitem(load_patches(), "note", Patch("note", (), lambda tree: {**tree, "templates/NOTES.txt": b"new"}))
 
     assert await operator.deploy(REAL) == []
     assert await operator.deploy(REAL, patches=("note",), earlier=(EarlierForm({"size": 3}, ()),)) == []

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.helm.private_copy import POD_PLACEMENT, apply_patches
+from bevel_tui.helm.private_copy import apply_patches
+from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.platforms.indy.placeholder_charts import GENESIS_ONCE
 from bevel_tui.records.errors import BevelError, Code
 

@@ -15,8 +15,20 @@ from bevel_tui.helm.choose_driver import choose
 from bevel_tui.helm.driver import Operation
 from bevel_tui.helm.private_copy import prepare
 from bevel_tui.helm.release_records import objects
-from bevel_tui.platforms.ethereum.chart_patches import CERTIFICATE_NAMES, STOP_SIGNAL
-from bevel_tui.platforms.quorum import chart_patches as quorum_patches
+from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, STOP_SIGNAL
+from bevel_tui.platforms.ethereum.placeholder_tessera_charts import (
+    TESSERA_MODE,
+    TESSERA_SCRIPT,
+    TESSERA_TABLES,
+    TLS_HOST,
+)
+from bevel_tui.platforms.quorum.placeholder_charts import (
+    DATA_VOLUME,
+    GENESIS_FUNCTION,
+    KEPT_GENESIS,
+    PTM_URL,
+    WS_UPGRADE,
+)
 from bevel_tui.records.errors import BevelError, Code
 
 ABOUT = b"apiVersion: v1\nname: quorum-node\nversion: 1.1.0\n"
@@ -24,18 +36,18 @@ TESSERA = "charts/quorum-tessera-node/templates/statefulset.yaml"
 TEMPLATE = "tessera-config.json.tmpl"
 CONDITION = '{{- if eq .Values.global.vault.type "hashicorp" }}\n  - name: part\n{{- end }}\n'
 LINES: dict[str, tuple[str, str, str]] = {
-    quorum_patches.WS_UPGRADE: (
+    WS_UPGRADE: (
         "templates/a.yaml",
         "  hostname: '{{ .Release.Name }}ws.{{ .Values.suffix }}'\n",
         "  hostname: '{{ .Release.Name }}ws.{{ .Values.suffix }}'\n  allow_upgrade:\n  - websocket\n",
     ),
-    quorum_patches.TLS_HOST: (
+    TLS_HOST: (
         "charts/quorum-tls-gen/templates/job.yaml",
         '  value: "{{ include "quorum-tlscert-gen.name" . }}.{{ .Values.global.proxy.externalUrlSuffix }}"\n',
         '  value: "{{ .Release.Name }}.{{ .Values.global.proxy.externalUrlSuffix }}"\n',
     ),
-    quorum_patches.TESSERA_SCRIPT: (TESSERA, "a: b\n" + CONDITION * 3, "a: b\n" + "  - name: part\n" * 3),
-    quorum_patches.TESSERA_TABLES: (
+    TESSERA_SCRIPT: (TESSERA, "a: b\n" + CONDITION * 3, "a: b\n" + "  - name: part\n" * 3),
+    TESSERA_TABLES: (
         TESSERA,
         "CREATE TABLE ENCRYPTED_TRANSACTION (ENCODED_PAYLOAD BLOB NOT NULL, HASH VARBINARY(100) NOT NULL);\n"
         "CREATE TABLE ST_TRANSACTION(ID BIGINT(19) NOT NULL, HASH VARCHAR(100) NOT NULL);\n"
@@ -45,12 +57,12 @@ LINES: dict[str, tuple[str, str, str]] = {
         "CREATE TABLE ST_TRANSACTION(ID BIGINT(19) NOT NULL, PAYLOAD_CODEC VARCHAR(50), HASH VARCHAR(100) NOT NULL);\n"
         "CREATE INDEX A ON ST_TRANSACTION(B);\n",
     ),
-    quorum_patches.TESSERA_MODE: (
+    TESSERA_MODE: (
         "charts/quorum-tessera-node/templates/configmap.yaml",
         '    {\n      "mode": "orion",\n      "jdbc": {}\n',
         '    {\n      "jdbc": {}\n',
     ),
-    quorum_patches.KEPT_GENESIS: (
+    KEPT_GENESIS: (
         "templates/genesis-job-init.yaml",
         "  # Use quorum-genesis-tool to generate genesis, keys and other required files\n    quorum-genesis-tool\n",
         '  if kubectl get configmap "quorum-genesis" --namespace {{ .Release.Namespace }} &> /dev/null \\\n'
@@ -59,7 +71,7 @@ LINES: dict[str, tuple[str, str, str]] = {
         '    echo "The genesis and the keys of its validators are there already."\n    exit 0\n  fi\n'
         "  # Use quorum-genesis-tool to generate genesis, keys and other required files\n    quorum-genesis-tool\n",
     ),
-    quorum_patches.GENESIS_FUNCTION: (
+    GENESIS_FUNCTION: (
         "templates/genesis-job-init.yaml",
         "  safeWriteSecret() {\n    # Placeholder:\n    return 0\n  }\n",
         "  safeWriteGenesis() { return 0; }\n  safeWriteSecret() {\n    # Placeholder:\n    return 0\n  }\n",
@@ -81,7 +93,7 @@ LINES: dict[str, tuple[str, str, str]] = {
         ".{{ $.Release.Namespace }}\n"
         "  {{- end }}\n",
     ),
-    quorum_patches.DATA_VOLUME: (
+    DATA_VOLUME: (
         "templates/a.yaml",
         "  - name: static-nodes\n    mountPath: /staticNode/\n",
         "  - name: data\n    mountPath: /{{ .Release.Name }}/data\n"
@@ -97,7 +109,7 @@ def test_lines(name: str) -> None:
     assert patches.apply_patches(tree, [name]) == {**tree, path: after.encode()}
 
 
-@pytest.mark.parametrize("name", [*LINES, quorum_patches.PTM_URL])
+@pytest.mark.parametrize("name", [*LINES, PTM_URL])
 @pytest.mark.parametrize("times", [0, 2])
 def test_a_chart_that_is_not_as_expected(name: str, times: int) -> None:
     path, before, _ = LINES.get(
@@ -142,7 +154,7 @@ def pod(found: dict[tuple[str, str], dict[str, Any]], kind: str, name: str) -> d
 @pytest.mark.bevel_charts
 @pytest.mark.skipif("BEVEL_CHARTS" not in os.environ, reason="BEVEL_CHARTS names no Bevel v1.3.0")
 async def test_node_with_its_tessera(tmp_path: Path) -> None:
-    names = [*(name for name in LINES if "genesis" not in name), quorum_patches.PTM_URL]
+    names = [*(name for name in LINES if "genesis" not in name), PTM_URL]
     (tmp_path / "a").mkdir()
     (tmp_path / "b").mkdir()
     tessera = {"enabled": True, "tessera": {"tlsMode": "OFF"}, "storage": {"enabled": False}}
@@ -174,9 +186,7 @@ async def test_node_with_its_tessera(tmp_path: Path) -> None:
 @pytest.mark.bevel_charts
 @pytest.mark.skipif("BEVEL_CHARTS" not in os.environ, reason="BEVEL_CHARTS names no Bevel v1.3.0")
 async def test_certificate(tmp_path: Path) -> None:
-    found = await render(
-        tmp_path, [quorum_patches.TLS_HOST], vault="hashicorp", tls={"enabled": True, "nameOverride": "tls"}
-    )
+    found = await render(tmp_path, [TLS_HOST], vault="hashicorp", tls={"enabled": True, "nameOverride": "tls"})
     (job,) = pod(found, "Job", "tls")["containers"]
     assert {"name": "EXTERNAL_URL", "value": "member-x-0.example.com"} in job["env"]
     assert "tls-tls-certs" in job["args"][0]

@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.helm.private_copy import patches
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.corda.placeholder_node_chart import REGISTRATION_CHECKED
+from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, SecretStep, SecretValue
 from tests.platforms.networks import REGISTRY, VAULT, besu, corda
@@ -203,13 +203,13 @@ def test_certificates_are_valid_for_longer_than_a_month(name: str) -> None:
     patched = {s.chart for s in releases(network(name)).values() if chart_parts.CERTIFICATE_DAYS in s.patches}
     expected = {OPEN: {"corda-network-service", "corda-node"}, ENT: {"cenm", "enterprise-node"}}
     assert patched == expected[name]
-    assert chart_parts.CERTIFICATE_DAYS in patches()
+    assert chart_parts.CERTIFICATE_DAYS in load_patches()
 
 
 def test_new_networks_get_cas_that_last_twenty_years() -> None:
     """A running network stays as it is: the hook that makes the CAs runs only once."""
     (step,) = (s for s in releases(network(OPEN)).values() if s.chart == "corda-network-service")
-    assert chart_parts.AUTHORITY_DAYS in step.patches and chart_parts.AUTHORITY_DAYS in patches()
+    assert chart_parts.AUTHORITY_DAYS in step.patches and chart_parts.AUTHORITY_DAYS in load_patches()
     (before,) = step.earlier
     assert before.patches == tuple(patch for patch in step.patches if patch != chart_parts.AUTHORITY_DAYS)
     assert not before.correction

@@ -17,8 +17,8 @@ from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections
-from bevel_tui.platforms.fabric.definitions.patches import read_sequence_lines
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
+from bevel_tui.platforms.fabric.patched_scripts import read_sequence_lines
 from bevel_tui.platforms.fabric.settings import Collection
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep

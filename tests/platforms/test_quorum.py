@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.helm.private_copy import patches
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.early_starts import find_rule
+from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.platforms.quorum.placeholder_charts import manifests
 from bevel_tui.platforms.quorum.planner import steps
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretValue
@@ -189,7 +189,7 @@ def test_patches_of_a_node() -> None:
         "tessera-certificate-names",
         "ethereum-route-timeout",
     )
-    assert {name for step in (*inside.values(), *outside.values()) for name in step.patches} <= set(patches())
+    assert {name for step in (*inside.values(), *outside.values()) for name in step.patches} <= set(load_patches())
 
 
 def test_node_uses_its_volume_and_its_tessera() -> None:

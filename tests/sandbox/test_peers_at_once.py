@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.ethereum.chart_patches import peers_at_once
+from bevel_tui.platforms.ethereum.patches.node import peers_at_once
 from bevel_tui.records.chart_files import UnexpectedError
 from bevel_tui.records.steps import ObjectRef
 
@@ -22,7 +22,7 @@ HOOKS = {
 
 
 def patched(platform: str) -> str:
-    return peers_at_once({PATH: HOOKS[platform].encode()})[PATH].decode()
+    return peers_at_once.apply({PATH: HOOKS[platform].encode()})[PATH].decode()
 
 
 @pytest.mark.skipif(not (shutil.which("kubectl") and shutil.which("jq")), reason="needs kubectl and jq")
@@ -59,4 +59,4 @@ async def test_nodes_that_enter_together_are_all_listed(platform: str, rehearse:
 
 def test_a_hook_without_a_list_is_refused() -> None:
     with pytest.raises(UnexpectedError, match="0 times"):
-        peers_at_once({PATH: b"  echo done\n"})
+        peers_at_once.apply({PATH: b"  echo done\n"})

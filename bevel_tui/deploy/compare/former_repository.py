@@ -7,20 +7,18 @@ show the patches. The record has no subcharts, so this comparison is only for re
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.clusters.interfaces import Located
 from bevel_tui.clusters.observe import CachedCluster
 from bevel_tui.clusters.release_revision import Record
+from bevel_tui.deploy.compare.recorded_values import has_values, list_chart_files, read_release
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.helm import bevel_release
 from bevel_tui.helm.release_charts import ReleaseCharts
-from bevel_tui.helm.release_records import unpacked
 from bevel_tui.records.objects import get_metadata
-from bevel_tui.records.steps import ClusterFact, EarlierForm, ObjectRef, ObjectValue, ReleaseStep
+from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 
 async def find_installed_form(
@@ -38,32 +36,17 @@ async def find_installed_form(
     pin = bevel_release.load_release().charts.get(step.chart)
     if pin is None or pin.changed_templates is None or pin.digest != located.digest:
         return None
-    try:
-        release = unpacked(await cluster.get(ObjectRef("v1", "Secret", record.secret, step.namespace)) or {})
-    except ValueError:
+    release = await read_release(cluster, step, record)
+    if release is None:
         return None
-    chart = release.get("chart") or {}
-    entries = (*(chart.get("templates") or ()), *(chart.get("files") or ()))
-    installed = {entry["name"]: base64.b64decode(entry.get("data") or "") for entry in entries}
+    chart, installed = release.get("chart") or {}, list_chart_files(release)
     if get_metadata(chart).get("version") != pin.version or not followed.items() <= installed.items():
         return None
     for form in (EarlierForm(step.values, step.patches), *step.earlier):
-        if not _has_values(release.get("config"), ctx.tools.secrets.fill(form.values)):
+        if not has_values(release.get("config"), ctx.tools.secrets.fill(form.values)):
             continue
         planned = await charts.tree(replace(step, patches=form.patches))
         templates = {path for path in (*planned, *installed) if path.startswith("templates/")}
         if all(planned.get(path) == installed.get(path) for path in templates.difference(pin.changed_templates)):
             return form
     return None
-
-
-def _has_values(installed: Any, planned: Any) -> bool:
-    """Whether two trees of values are equal. As in the digest, values that only the cluster knows do not count."""
-    if isinstance(planned, ClusterFact | ObjectValue):
-        return True
-    if isinstance(planned, Mapping) and isinstance(installed, Mapping | None):
-        installed = installed or {}
-        return all(_has_values(installed.get(key), planned.get(key)) for key in {*installed, *planned})
-    if isinstance(planned, list) and isinstance(installed, list):
-        return len(planned) == len(installed) and all(map(_has_values, installed, planned))
-    return bool(installed == planned)

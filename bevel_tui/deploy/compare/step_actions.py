@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.clusters.gateway_service import read_gateway_service
@@ -19,10 +20,8 @@ from bevel_tui.clusters.release_revision import Record
 from bevel_tui.deploy.compare import foreign_releases
 from bevel_tui.deploy.compare.adopted_release_values import KEPT, decide_kept_release, keeps_values
 from bevel_tui.deploy.compare.changed_workloads import changed_workload, is_in_manifest
-from bevel_tui.deploy.compare.finished_jobs import differs_only_in_job_policy, has_unfinished_job
-from bevel_tui.deploy.compare.former_repository import find_installed_form
+from bevel_tui.deploy.compare.installed_release import compare_release
 from bevel_tui.deploy.decide.decision import NOTHING, Decision
-from bevel_tui.deploy.decide.release_digests import expected_digest
 from bevel_tui.deploy.decide.repair_table import TABLE, find_situation, hooks_of
 from bevel_tui.deploy.dns.addresses import gateway_of
 from bevel_tui.deploy.dns.external_dns import find_missing_names
@@ -165,6 +164,8 @@ async def _decide_object(
         return NOTHING
     if not is_ours(existing_object):
         return Decision("none", "it exists with different content, and bevel-tui did not create it")
+    if step.fixed_reason:
+        return Decision("refuse", f"its content differs from the preset, but {step.fixed_reason}", ready=False)
     return Decision("update", "its content differs from the preset", ready=False)
 
 
@@ -178,58 +179,49 @@ async def _decide_release(
     foreign_repair = await foreign_releases.choose_action(ctx, cluster, step, records)
     if foreign_repair is not None:
         return Decision(foreign_repair.action, foreign_repair.cause, True, foreign_repair, records, located)
-    digest, correction = await _find_expected_digest(ctx, observed, step, records, located)
+    files = await followed_files(ctx, observed, step) if records else None
+    compared = await compare_release(ctx, cluster, step, records, located, files)
     network = ctx.shared.owner(step, ctx.plan.network_name)
-    situation = find_situation(records, digest=digest, network=network, now=time.time())
-    damage, ready = "", False
+    situation = find_situation(records, digest=compared.digest, network=network, now=time.time())
+    cause, ready = "", False
     if situation == "same":
         damage, ready = await inspect_objects(cluster, step, records)
-        damage = damage or await changed_workload(cluster, step, records)
-    if damage:
-        situation = "damaged"
+        if damage := damage or await changed_workload(cluster, step, records):
+            situation, cause = "damaged", f"it is installed, but {damage}"
+        elif compared.corrections and ctx.options.corrections:
+            situation, cause, ready = "different", "this version of bevel-tui corrects it", False
     repair = TABLE[situation, hooks_of(step.expects)]
     gitops_repair = await foreign_releases.defer_to_gitops(cluster, step, repair)
     if gitops_repair is not repair:
         installed_digest = records[-1].digest
         return Decision(
-            gitops_repair.action, gitops_repair.cause, ready, gitops_repair, records, located, installed_digest
+            gitops_repair.action,
+            gitops_repair.cause,
+            ready,
+            gitops_repair,
+            records,
+            located,
+            installed_digest,
+            files=files,
         )
-    cause = repair.cause
-    if damage:
-        cause = f"it is installed, but {damage}"
-    elif situation == "different" and correction:
-        cause = correction
-    return Decision(repair.action, cause, ready, repair, records, located, digest)
-
-
-async def _find_expected_digest(
-    ctx: RunContext,
-    observed: Mapping[str, CachedCluster],
-    step: ReleaseStep,
-    records: tuple[Record, ...],
-    located: Located,
-) -> tuple[str | None, str]:
-    """Return the digest that an installed release should have, and the reason for a correction (`expected_digest`).
-
-    The digest is None if the release is not deployed, or if it depends on files that do not exist yet.
-    """
-    if not records or records[-1].status != "deployed":
-        return None, ""
-    installed, cluster = records[-1], observed[step.cluster]
-    is_permanent = step.once and installed.network == ctx.shared.owner(step, ctx.plan.network_name)
-    files = await followed_files(ctx, observed, step)
-    if files is None:
-        return installed.digest if is_permanent else None, ""
-    digest, correction = expected_digest(step, located.digest, files, installed.digest)
-    if digest != installed.digest and await differs_only_in_job_policy(ctx, cluster, step, installed, files):
-        return digest if await has_unfinished_job(cluster, step) else installed.digest, ""
-    if is_permanent:
-        return installed.digest, ""  # never upgraded after its Job has run, regardless of the plan
-    if digest != installed.digest and installed.digest is not None and not correction:
-        form = await find_installed_form(ctx, cluster, step, installed, located, files)
-        if form is not None:
-            return (digest, form.correction) if form.correction else (installed.digest, "")
-    return digest, correction
+    cause = cause or compared.defect or repair.cause
+    decision = Decision(
+        repair.action,
+        cause,
+        ready,
+        repair,
+        records,
+        located,
+        compared.digest,
+        corrections=compared.corrections,
+        files=files,
+    )
+    if compared.defect and not ctx.options.corrections:  # the preset is unchanged, so the pods must stay if they can
+        return replace(decision, located=compared.located, uncorrected=compared.uncorrected)
+    if decision.changes and decision.corrections:
+        names = ", ".join(correction.name for correction in decision.corrections)
+        return replace(decision, cause=f"{cause}; its pods may restart for these corrections: {names}")
+    return decision
 
 
 async def _decide_kept_release(
@@ -283,7 +275,7 @@ def _defer_for_sources(
             and source.id in decisions
             and decisions[source.id].changes
         ):
-            return Decision("none", decision.cause, False, decision.repair, decision.records, decision.located, None)
+            return replace(decision, ready=False, digest=None)
     return decision
 
 

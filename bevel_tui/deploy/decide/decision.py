@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.clusters.interfaces import Located
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.deploy.decide.repair_table import Repair
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
+from bevel_tui.records.steps import Correction, ReleaseStep
 
 Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
 
@@ -29,6 +31,11 @@ class Decision:
     digest: str | None = None
     #: the release to install, if it keeps values that the plan does not know; these may contain passwords
     form: ReleaseStep | None = field(default=None, repr=False)
+    #: those that the installed release lacks. It gets them if it changes, unless `uncorrected` is installed instead
+    corrections: tuple[Correction, ...] = ()
+    uncorrected: ReleaseStep | None = field(default=None, repr=False)
+    #: the followed files with which the installed release was compared
+    files: Mapping[str, bytes] | None = field(default=None, repr=False)
 
     @property
     def changes(self) -> bool:
@@ -37,6 +44,17 @@ class Decision:
 
 
 NOTHING = Decision("none", "it matches the plan")
+
+
+def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[AvailableCorrection, ...]:
+    """Return the corrections that releases still lack after a run with these decisions, those for security first."""
+    return group_corrections(
+        {
+            step_id: decision.corrections
+            for step_id, decision in decisions.items()
+            if not decision.changes or decision.uncorrected is not None
+        }
+    )
 
 
 def may_change(decision: Decision) -> bool:

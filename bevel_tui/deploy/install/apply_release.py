@@ -9,12 +9,13 @@ from dataclasses import replace
 
 from bevel_tui.clusters import object_values
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, TAKEN_OVER
+from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, PATCHED, REVISION_PREFIX, TAKEN_OVER
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
 from bevel_tui.deploy.compare.adopted_release_values import KEPT
+from bevel_tui.deploy.compare.installed_release import digest_patched_chart
 from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.decide.release_digests import LENGTH, release_digest
 from bevel_tui.deploy.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
@@ -27,6 +28,7 @@ from bevel_tui.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.helm.driver import Operation, Outcome
+from bevel_tui.plan.corrections import list_revisions
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, Notice, ReleaseApplied
 from bevel_tui.records.findings import Finding
@@ -147,16 +149,19 @@ async def _prepare_operation(
         context=access.context,
         chart=chart,
         values=ctx.tools.secrets.fill(values),
-        labels=_record_labels(ctx, step, decision, digest),
+        labels=await _record_labels(ctx, step, decision, digest),
         hook_timeout=hook_timeout,
     )
 
 
-def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
+async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
     """Return the labels for Helm's record. `destroy` leaves a gateway alone that another program installed."""
     labels = {DIGEST: digest, NETWORK: ctx.shared.owner(step, ctx.plan.network_name)}
     if decision.located is not None:
         labels[CHART] = decision.located.digest.removeprefix("sha256:")[:LENGTH]
+    if decision.form is None:
+        labels[PATCHED] = await digest_patched_chart(ctx, step)
+        labels |= {f"{REVISION_PREFIX}{name}": str(revision) for name, revision in list_revisions(step).items()}
     if decision.repair is TAKE_OVER or any(record.taken_over for record in decision.records):
         labels[TAKEN_OVER] = "true"
     if step.is_closed:

@@ -7,13 +7,12 @@ that a hook that cannot succeed ends the step before Helm's timeout.
 from __future__ import annotations
 
 import asyncio
-import time
+from dataclasses import replace
 
 from bevel_tui.clusters.volume_claims import has_existing_data
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.decision import Decision
-from bevel_tui.deploy.decide.release_digests import expected_digest
-from bevel_tui.deploy.decide.repair_table import TABLE, find_situation, hooks_of
+from bevel_tui.deploy.decide.repair_table import TABLE, hooks_of
 from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
 from bevel_tui.deploy.install.node_upgrade_order import wait_for_clients, wait_for_consensus
@@ -47,7 +46,7 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: Hold, budget: float 
     ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result is not None:
         return ledger_result
-    step = decision.form or step
+    step = decision.form or decision.uncorrected or step
     waiting = ReleaseWait.of(ctx, step)
     if decision.action == "install":
         later = {product.ref: product.awaited for product in step.produces}
@@ -67,14 +66,10 @@ def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -
     """Return the decision, made again if followed files have changed in this run."""
     if decision.action != "none" or decision.ready or decision.digest is not None or decision.located is None:
         return decision
-    installed_digest = decision.records[-1].digest if decision.records else None
-    files = ctx.handoffs.followed_files(step.id)
-    digest, correction = expected_digest(step, decision.located.digest, files, installed_digest)
-    network = ctx.shared.owner(step, ctx.plan.network_name)
-    situation = find_situation(decision.records, digest=digest, network=network, now=time.time())
-    repair = TABLE[situation, hooks_of(step.expects)]
-    cause = correction if situation == "different" and correction else repair.cause
-    return Decision(repair.action, cause, False, repair, decision.records, decision.located, digest)
+    if ctx.handoffs.followed_files(step.id) == decision.files:
+        return decision
+    repair = TABLE["different", hooks_of(step.expects)]
+    return replace(decision, action=repair.action, cause=repair.cause, repair=repair)
 
 
 async def _install(

@@ -13,7 +13,7 @@ from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.platforms.common.version_facts import read_image
 from bevel_tui.records.objects import MutableObject
 
-#: the names of the patch (`chart_patches`) and of its container
+#: the names of the patch and of its container
 PEER_FILTER, CONTAINER = "besu-peer-filter", "peer-filter"
 #: Besu checks at its start that its port is free on all addresses, so it cannot share the filter's
 NODE_PORT = 30304

@@ -20,7 +20,7 @@ from bevel_tui.platforms.common.version_facts import read_image
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.records.steps import ReleaseStep
 
-#: names of patches (`chart_patches`)
+#: names of patches
 OWN_KEY_TOOL, UNREADY_ADDRESSES = "besu-own-key-tool", "besu-unready-addresses"
 
 #: Besu's /readiness needs peers, which the first node lacks, and which a node needs ready Services to find
@@ -64,4 +64,4 @@ def change_node_containers(step: ReleaseStep, *, has_tessera: bool) -> ReleaseSt
         rpc_interfaces.CONTAINER: ContainerChange(image=read_image("node")),
         **(_TESSERA if has_tessera else {}),
     }
-    return change_containers(replace(step, patches=(*step.patches, OWN_KEY_TOOL, UNREADY_ADDRESSES)), changes)
+    return change_containers(step, changes)

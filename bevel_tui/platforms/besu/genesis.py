@@ -6,7 +6,7 @@ from typing import Any
 
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 
-#: the name of the patch (`chart_patches`), and the value that it reads
+#: the name of the patch, and the value that it reads
 GENESIS_ADDITIONS, ADDITIONS_VALUE = "besu-genesis-additions", "rawGenesisConfig.additions"
 
 _WEI_PER_ETHER = 10**18

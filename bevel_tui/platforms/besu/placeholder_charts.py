@@ -15,7 +15,7 @@ from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.ethereum import placeholder_charts as ethereum
-from bevel_tui.platforms.ethereum.chart_patches import DROP_WS_MAPPING
+from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.placeholder_charts import (
     BESU,
     ENTER_PEERS,

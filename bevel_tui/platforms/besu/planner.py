@@ -8,10 +8,10 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.platforms.besu import containers, placeholder_charts, versions
-from bevel_tui.platforms.besu.allowlist import PEER_FILTER
 from bevel_tui.platforms.besu.genesis import GENESIS_ADDITIONS, build_additions
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
+from bevel_tui.platforms.besu.patches import table
 from bevel_tui.platforms.besu.placeholder_charts import BEHAVIOURS, VERSION
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
@@ -20,9 +20,9 @@ from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.chart_patches import DROP_WS_MAPPING, KEYS_ONCE, PEER_RETRY
 from bevel_tui.platforms.ethereum.history import list_voters
 from bevel_tui.platforms.ethereum.names import has_tessera
+from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, PEER_RETRY
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_PUBLIC_APIS
 from bevel_tui.records.network import Network, Organization
@@ -70,6 +70,7 @@ CLIQUE_APIS = (
 class _Planner(EthereumPlanner):
     name = "besu"
     title = "Besu"
+    node_rows = table.NODE_ROWS
     version = VERSION
     behaviours = BEHAVIOURS
 
@@ -92,8 +93,14 @@ class _Planner(EthereumPlanner):
     def account(self) -> str:
         return _name_account(self.network)
 
-    def node_patches(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        return (*super().node_patches(organization, release), KEYS_ONCE, PEER_RETRY)
+    def list_traits(self, organization: Organization, release: NamedRelease) -> dict[str, bool]:
+        for_version = versions.list_patches(self.network, self.founding, has_tessera=has_tessera(self.network, release))
+        return {
+            **super().list_traits(organization, release),
+            **dict.fromkeys(for_version, True),
+            table.ALLOWLIST: bool(self.besu.node_allowlist),
+            table.CURRENT_DEFAULTS: self.network.has_current_defaults,
+        }
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
         additions = build_additions(self.besu)
@@ -103,12 +110,9 @@ class _Planner(EthereumPlanner):
         return containers.change_genesis_containers(step) if self.network.has_current_defaults else step
 
     def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
-        is_private = has_tessera(self.network, release)
-        patches = versions.list_patches(self.network, self.founding, has_tessera=is_private)
-        step = replace(step, patches=(*step.patches, *patches, *([PEER_FILTER] if self.besu.node_allowlist else [])))
         if not self.network.has_current_defaults:
             return step
-        return containers.change_node_containers(step, has_tessera=is_private)
+        return containers.change_node_containers(step, has_tessera=has_tessera(self.network, release))
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
         """All earlier forms had the chart's CPU limit and Besu's interval for retries. Neither is a reason to restart a node."""

@@ -14,7 +14,7 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.node_versions import NEWEST_TAGS
 from bevel_tui.records.network import Network
 
-#: names of patches (`chart_patches`)
+#: names of patches
 CURRENT_OPTIONS = f"{VERSION_PATCH}besu-options"
 NO_PRIVACY_APIS = f"{VERSION_PATCH}besu-apis"
 FOREST = f"{VERSION_PATCH}besu-forest"

@@ -218,7 +218,3 @@ def remove_downloads(tree: Tree) -> Tree:
     if patched == tree:
         raise UnexpectedError("none of its scripts downloads a program")
     return patched
-
-
-#: by the names in release steps
-PATCHES = {CONTAINER_CHANGES: add_container_changes, NO_DOWNLOADS: remove_downloads}

@@ -1,20 +1,16 @@
 """Bevel's shared subcharts: bevel-vault-mgmt, bevel-scripts and bevel-storageclass.
 
-This module has their patches, their manifests and the behaviour of their pods. The first release of every namespace
+This module has their manifests and the behaviour of their pods. The first release of every namespace
 contains them.
 """
 
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common import container_changes, manifest_builders, pod_policy
+from bevel_tui.platforms.common import container_changes, manifest_builders
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING, remove_binding
-from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, use_cluster_class
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
 from bevel_tui.records.objects import MutableObject, get_spec
 from bevel_tui.records.pod_behaviour import job_container
 
@@ -22,34 +18,6 @@ from bevel_tui.records.pod_behaviour import job_container
 ACCOUNT_PULL_SECRET = "account-pull-secret"  # noqa: S105 - the name of a patch
 #: patch for a release that uses a StorageClass that already exists in the cluster
 EXISTING_STORAGE_CLASS = "existing-storage-class"
-
-
-def account_pull_secret(tree: Tree) -> Tree:
-    """Add ``global.pullSecret`` to the namespace's ServiceAccount, for pods without their own pull secret.
-
-    The Jobs and hooks of besu-genesis and of the tessera charts ignore image.pullSecret.
-    [bevel-vault-mgmt/templates/serviceAccount.yaml]
-    """
-    return replace_in_templates(
-        tree,
-        r"^(kind: ServiceAccount\nmetadata:\n  name: .*\n  namespace: .*\n)",
-        r"{{- with .Values.global.pullSecret }}\nimagePullSecrets:\n- name: {{ . }}\n{{- end }}\n\1",
-        what="a ServiceAccount",
-    )
-
-
-def existing_storage_class(tree: Tree) -> Tree:
-    """Remove the chart's StorageClass, because the cluster has one with its name.
-
-    The charts name it after the release (``storage-peer0``). It is cluster-scoped and belongs to one release, and
-    Helm refuses a second owner. [bevel-storageclass/templates]
-    """
-    class_paths = {
-        path for path, text in templates(tree).items() if re.search(r"^kind: StorageClass\s*$", text, re.MULTILINE)
-    }
-    if not class_paths:
-        raise UnexpectedError("no StorageClass in its templates")
-    return {path: content for path, content in tree.items() if path not in class_paths}
 
 
 #: bevel-vault-mgmt configures the namespace's access to HashiCorp Vault
@@ -207,15 +175,3 @@ def storage_class(chart: Chart, alias: str = "storage") -> MutableObject:
         parameters=chart.storage_parameters(alias),
         binding=chart.text(f"{alias}.volumeBindingMode", "Immediate"),
     )
-
-
-#: by the names in release steps
-PATCHES = {
-    ACCOUNT_PULL_SECRET: account_pull_secret,
-    EXISTING_STORAGE_CLASS: existing_storage_class,
-    EXISTING_BINDING: remove_binding,
-    CLUSTER_CLASS: use_cluster_class,
-    **container_changes.PATCHES,
-    pod_policy.POD_POLICY: pod_policy.add_pod_policy,
-    pod_policy.NO_TRACING: pod_policy.remove_tracing,
-}

@@ -6,11 +6,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep, Step
 
-#: name of the patch `remove_binding`
+#: name of the patch that removes the binding
 EXISTING_BINDING = "existing-auth-delegator"
 
 
@@ -28,10 +27,3 @@ def _omit_binding(step: ReleaseStep) -> ReleaseStep:
     if expects == step.expects:
         return step
     return replace(step, expects=expects, patches=(*step.patches, EXISTING_BINDING), earlier=())
-
-
-def remove_binding(tree: Tree) -> Tree:
-    """Remove the binding from a chart. [bevel-vault-mgmt/templates/serviceAccount.yaml]"""
-    return replace_in_templates(
-        tree, r"^apiVersion: \S+\nkind: ClusterRoleBinding\n(?:(?!\{\{-|---).*\n)+", "", what="a ClusterRoleBinding"
-    )

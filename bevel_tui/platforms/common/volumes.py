@@ -1,4 +1,4 @@
-"""The volumes of Bevel's charts: the values with their sizes, and the patch that lets claims use an existing StorageClass.
+"""The volumes of Bevel's charts: the values with their sizes, and claims that use an existing StorageClass.
 
 Bevel's charts create one StorageClass for each release. That needs a cluster-wide permission, and loses the settings of
 the cluster's own class, such as expansion and retention.
@@ -7,24 +7,16 @@ the cluster's own class, such as expansion and retention.
 from __future__ import annotations
 
 import copy
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
 from bevel_tui.records.network import Cluster, Network
 from bevel_tui.records.objects import Object, get_spec
 from bevel_tui.records.pods import Role
 
 #: name of the patch `use_cluster_class`
 CLUSTER_CLASS = "cluster-storage-class"
-
-_CLASS_NAME = re.compile(r"^( *)storageClassName:.*$", re.MULTILINE)
-_CLASS = re.compile(r"^kind: StorageClass\s*$", re.MULTILINE)
-_FROM_VALUES = r"""\1{{- with ($.Values.global | default dict).storageClass }}
-\1storageClassName: {{ quote . }}
-\1{{- end }}"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,19 +36,6 @@ class Volume:
 def uses_cluster_class(network: Network, cluster: Cluster) -> bool:
     """Whether claims use a StorageClass that the cluster has. Otherwise, the charts create their own."""
     return network.founded_with_current_defaults and cluster.storage.provisioner is None
-
-
-def use_cluster_class(tree: Tree) -> Tree:
-    """Remove the chart's StorageClass, and give its claims ``global.storageClass``, or else the default class."""
-    if not any(_CLASS_NAME.search(text) for text in templates(tree).values()):
-        raise UnexpectedError("no claim in its templates")
-    patched = dict(tree)
-    for path, text in templates(tree).items():
-        if _CLASS.search(text):
-            del patched[path]
-        elif _CLASS_NAME.search(text):
-            patched[path] = _CLASS_NAME.sub(_FROM_VALUES, text).encode()
-    return patched
 
 
 def with_cluster_class(manifest: Object, values: Mapping[str, Any]) -> Object:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.ethereum.chart_patches import CERTIFICATE_NAMES, MEMBER_NUMBERS
+from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES
 from bevel_tui.platforms.ethereum.placeholder_charts import (
     ALPINE_EXT,
     BESU,
@@ -19,7 +19,10 @@ from bevel_tui.platforms.ethereum.placeholder_charts import (
 from bevel_tui.platforms.ethereum.rpc_interfaces import PRIVATE_DATABASE
 from bevel_tui.records.objects import MutableObject
 
-#: patches for GoQuorum's charts (`platforms.quorum.chart_patches`)
+#: the numbers of members with transaction managers: from 0 (GoQuorum) or 1 (Besu) to 9
+MEMBER_NUMBERS = range(10)
+
+#: patches for GoQuorum's charts
 TLS_HOST = "quorum-tls-host"
 TESSERA_SCRIPT = "quorum-tessera-script"
 TESSERA_TABLES = "quorum-tessera-tables"
@@ -206,7 +209,7 @@ def _tessera_routes(chart: Chart, name: str, port: int) -> list[MutableObject]:
 
 
 def _member_names(chart: Chart) -> Iterator[str]:
-    """The lines that `chart_patches.certificate_names` adds."""
+    """The lines that patch `certificate_names` adds."""
     prefix = chart.release.rstrip("0123456789")
     for number in MEMBER_NUMBERS:
         yield f"DNS.{4 + 2 * number} = {prefix}{number}.{chart.suffix}"

@@ -16,13 +16,14 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of
 from bevel_tui.platforms.common.passwords import plan_passwords
-from bevel_tui.platforms.common.pod_policy import NO_TRACING, apply_pod_policy
+from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
-from bevel_tui.platforms.ethereum import monitoring, passwords, rpc_interfaces
+from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.chart_patches import CERTIFICATE_NAMES, DROP_WS_MAPPING, KEYS_ONCE, STOP_SIGNAL
 from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera
+from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, KEYS_ONCE, STOP_SIGNAL
+from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE, ROUTE_TIMEOUT
 from bevel_tui.platforms.ethereum.placeholder_tessera_charts import TESSERA_MODE, TESSERA_TABLES, THIRD_PARTY_PORT
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -38,6 +39,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
+from bevel_tui.records.patches import Row, select_patches
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
     EarlierForm,
@@ -84,6 +86,7 @@ class EthereumPlanner(ABC):
     name: ClassVar[str]
     #: the program's name in texts for users
     title: ClassVar[str]
+    node_rows: ClassVar[tuple[Row, ...]]
     version: ClassVar[str]
     behaviours: ClassVar[Mapping[str, ChartBehaviour]]
 
@@ -146,27 +149,21 @@ class EthereumPlanner(ABC):
         """The values of `genesis_patches` in earlier versions of bevel-tui, newest first."""
         return ()
 
-    def node_patches(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        """Patches of a node's private chart copy."""
-        patch_conditions = (
-            (DROP_WS_MAPPING, not self.exposed),
-            (STOP_SIGNAL, True),
-            (PEERS_AT_ONCE, True),
-            (CERTIFICATE_NAMES, self.holds_tls(organization, release)),
-        )
-        return tuple(name for name, needed in patch_conditions if needed)
-
-    def closing_patches(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        """Further patches of a closed node's chart."""
-        access, privacy = choose_rpc_access(self.network, organization), has_tessera(self.network, release)
-        patch_conditions = (
-            (rpc_interfaces.RPC_PROXY, access != "token"),
-            (rpc_interfaces.TOKEN_PROXY, access == "token"),
-            (rpc_interfaces.NO_RPC_ROUTES, access == "none" and self.exposed),
-            (rpc_interfaces.PRIVATE_DATABASE, privacy),
-            (NO_TRACING, privacy),
-        )
-        return tuple(name for name, needed in patch_conditions if needed)
+    def list_traits(self, organization: Organization, release: NamedRelease) -> dict[str, bool]:
+        """The traits by which `node_rows` choose the patches of a node."""
+        access = choose_rpc_access(self.network, organization)
+        return {
+            table.CLOSED: organization.is_closed,
+            table.EXPOSED: self.exposed,
+            table.INTERNAL: not self.exposed,
+            table.PLACED: bool(release_steps.common_patches(self.network)),
+            table.WITHOUT_VAULT: self.network.vault is None,
+            table.TOKEN: access == "token",
+            table.WITHOUT_TOKEN: access != "token",
+            table.WITHOUT_RPC: access == "none",
+            table.TESSERA: has_tessera(self.network, release),
+            table.HOLDS_TLS: self.holds_tls(organization, release),
+        }
 
     # ------------------------------------------------------------ common values
 
@@ -349,7 +346,7 @@ class EthereumPlanner(ABC):
             chart=release.chart,
             chart_version=self.version,
             values=values,
-            patches=(*self.node_patches(organization, release), *release_steps.common_patches(network)),
+            patches=select_patches(self.node_rows, self.list_traits(organization, release)),
             produces=(*self.node_products(organization, release), *_sub_products(namespace, release.name, values)),
             endpoints=self.endpoints(organization, release),
             lane=f"{organization.cluster}/{namespace}/tessera-peers" if has_tessera(network, release) else None,
@@ -367,9 +364,7 @@ class EthereumPlanner(ABC):
         return replace(finished, patches=(*finished.patches, ROUTE_TIMEOUT), earlier=(impatient, *earlier))
 
     def close_node(self, organization: Organization, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
-        """The node's release with the patches and the pod policy of a closed organization."""
-        timeout = (ROUTE_TIMEOUT,) if self.exposed else ()
-        step = replace(step, patches=(*step.patches, *timeout, *self.closing_patches(organization, release)))
+        """The node's release with the pod policy of a closed organization."""
         privacy = has_tessera(self.network, release)
         charts = (release.chart, "tessera") if privacy else (release.chart,)
         hooks = [f"{full_name(chart, release.name)}-keygen" for chart in charts]

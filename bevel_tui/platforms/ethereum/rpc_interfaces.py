@@ -19,7 +19,7 @@ from bevel_tui.records.objects import MutableObject
 
 HTTP_PORT, WS_PORT, ADMINISTRATION_PORT, TOKEN_PORT = 8545, 8546, 8548, 8549
 
-#: names of patches (`closing_patches`)
+#: names of patches
 RPC_PROXY = "ethereum-rpc-proxy"
 TOKEN_PROXY = "ethereum-token-proxy"  # noqa: S105 - a name
 NO_RPC_ROUTES = "ethereum-no-rpc-routes"

@@ -23,6 +23,7 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
 from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.patch_names import VOTE_ADDRESS, VOTE_METHOD
 from bevel_tui.platforms.ethereum.placeholder_charts import HOOKS_IMAGE
 from bevel_tui.platforms.ethereum.placeholder_pods import VERSION
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
@@ -34,8 +35,6 @@ from bevel_tui.records.steps import EarlierForm, ObjectRef, ObjectValue, Release
 
 BESU_CHART, QUORUM_CHART = "besu-propose-validator", "quorum-propose-validator"
 
-#: patches for these charts (`chart_patches`)
-VOTE_METHOD, VOTE_ADDRESS = "vote-method", "vote-address"
 
 #: (platform, consensus) -> the JSON-RPC method for a vote (Besu and GoQuorum API references)
 METHODS: Mapping[tuple[str, str], str] = {

@@ -23,9 +23,9 @@ ADMIN_MSP = (
     ("signcerts", "server.crt"),
     ("tlscacerts", "tlsca.crt"),
 )
-#: the beginning of patched Jobs that connect to a peer (`chart_patches.peer_wait`)
+#: the beginning of patched Jobs that connect to a peer (patch `peer_wait`)
 PEER_WAIT_LINE = "for i in $(seq 60); do peer channel list 2>&1 | grep -q 'failed to connect' || break; sleep 1; done"
-#: the end of the patched script for a first call (`chart_patches.init_once`)
+#: the end of the patched script for a first call (patch `init_once`)
 INIT_ONCE_LINE = 'case "${SAID}" in *"is already initialized but called as init"*) exit 0;; *) exit ${CODE};; esac'
 #: the paths of an operations service that `check` and `ledger` read through the gateway
 PUBLIC_OPERATIONS = ("/healthz", "/metrics")

@@ -1,4 +1,4 @@
-"""The names of the patches in `chart_patches`. Releases store them, so they never change."""
+"""The names of the patches in the folder `patches`. Releases store them, so they never change."""
 
 UTF8_SUBJECT = "fabric-utf8-subject"
 FOREIGN_ORDERERS = "fabric-foreign-orderers"
@@ -24,8 +24,13 @@ COUCHDB_ANY_USER = "fabric-couchdb-any-user"
 IMAGE_SETTINGS = "fabric-image-settings"
 NO_GRPC_WEB = "fabric-no-grpc-web"
 SOURCE_PACKAGE = "fabric-source-package"
+LEDGER_SEQUENCE = "fabric-ledger-sequence"
+SERVER_ID = "fabric-server-id"
+SERVER_READINESS = "fabric-server-readiness"
+CHANNEL_JOB = "fabric-channel-job"
+APPROVED_COLLECTIONS = "fabric-approved-collections"
 
-# those in `exposure.closing_patches`
+# those for closed organizations
 CA_PASSWORDS = "fabric-ca-passwords"
 ENROLMENT_PASSWORDS = "fabric-enrolment-passwords"
 OPERATIONS_ROUTE = "fabric-operations-route"

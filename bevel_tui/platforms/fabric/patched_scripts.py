@@ -1,8 +1,16 @@
-"""Lines that patches add to scripts of the Fabric charts (`chart_patches`)."""
+"""Parts of the Fabric charts that several patches share, or that placeholder charts and simulations repeat."""
 
 from __future__ import annotations
 
+from bevel_tui.platforms.fabric import definitions
 from bevel_tui.records.shell import read_script
+
+COLLECTIONS_FILE = "/opt/pdc/collections_config.json"
+SERVER_PROBE = {"tcpSocket": {"port": 9999}, "periodSeconds": 2}
+#: CouchDB reads the files of this folder in alphabetical order, after the image's file that opens the port
+BIND_COUCHDB_LOCALLY = r"printf '[chttpd]\\nbind_address = 127.0.0.1\\n' > /opt/couchdb/etc/local.d/zz-loopback.ini"
+#: a pattern for its entry in a Service
+COUCHDB_PORT = r"^  - protocol: TCP\n    name: couchdb\n(?:    .*\n)+?    \{\{- end \}\}\n"
 
 #: logged by ``approval_check.sh`` if an approval need not be repeated
 KEPT_APPROVAL_LINE = 'echo "Channel ${CHANNEL_NAME} already has the approval of ${CORE_PEER_LOCALMSPID}, skipping..."'
@@ -20,6 +28,11 @@ ORDERER_ABSENT_LINE = (
 EVERY_ORDERER_LINE = (
     '[ -z "${ABSENT}" ] || { echo "Error: these orderers are not in channel ${CHANNEL_NAME}:${ABSENT}"; exit 1; }'
 )
+
+
+def read_sequence_lines() -> list[str]:
+    """The lines that set the sequence: that of the committed definition if it has this version, or else the next one."""
+    return read_script(definitions.__file__, "ledger_sequence.sh").strip().splitlines()
 
 
 def read_approval_check() -> str:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.ethereum import placeholder_charts as ethereum
-from bevel_tui.platforms.ethereum.chart_patches import DROP_WS_MAPPING
+from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.placeholder_charts import (
     ENTER_PEERS,
     PEERS_AT_ONCE,
@@ -30,7 +30,7 @@ __all__ = ["BEHAVIOURS", "VERSION"]
 BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum", node_player="quorum-node")
 
 
-#: patches that change the manifests (`chart_patches`)
+#: patches that change the manifests
 WS_UPGRADE = "quorum-ws-upgrade"
 PTM_URL = "quorum-ptm-url"
 DATA_VOLUME = "quorum-data-volume"

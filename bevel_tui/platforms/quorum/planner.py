@@ -13,28 +13,19 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
-from bevel_tui.platforms.ethereum.chart_patches import CERTIFICATE_NAMES, DROP_WS_MAPPING, STOP_SIGNAL
-from bevel_tui.platforms.ethereum.names import has_tessera
-from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE, QUORUM_KEYS
-from bevel_tui.platforms.ethereum.placeholder_tessera_charts import (
-    TESSERA_MODE,
-    TESSERA_SCRIPT,
-    TESSERA_TABLES,
-    TLS_HOST,
-)
+from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
+from bevel_tui.platforms.ethereum.placeholder_charts import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
-from bevel_tui.platforms.ethereum.rpc_interfaces import LOCKED_ACCOUNT, QUORUM_PUBLIC_APIS
+from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS
 from bevel_tui.platforms.quorum import placeholder_charts
 from bevel_tui.platforms.quorum.keys import KIND
+from bevel_tui.platforms.quorum.patches.table import NODE_ROWS
 from bevel_tui.platforms.quorum.placeholder_charts import (
     BEHAVIOURS,
-    DATA_VOLUME,
     GENESIS_FUNCTION,
     KEPT_GENESIS,
-    PTM_URL,
     VERSION,
-    WS_UPGRADE,
     keys_name,
 )
 from bevel_tui.records.network import Network, Organization
@@ -86,6 +77,7 @@ def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
 class _Planner(EthereumPlanner):
     name = "quorum"
     title = "GoQuorum"
+    node_rows = NODE_ROWS
     version = VERSION
     behaviours = BEHAVIOURS
 
@@ -166,26 +158,6 @@ class _Planner(EthereumPlanner):
 
     def earlier_genesis_patches(self) -> tuple[tuple[str, ...], ...]:
         return ((),) if self.network.vault is not None else ((GENESIS_FUNCTION,), ())
-
-    def node_patches(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        tessera = has_tessera(self.network, release)
-        patch_conditions = (
-            (DROP_WS_MAPPING, not self.exposed),
-            (WS_UPGRADE, self.exposed),
-            (DATA_VOLUME, True),
-            (STOP_SIGNAL, True),
-            (PEERS_AT_ONCE, True),
-            (PTM_URL, tessera),
-            (TESSERA_SCRIPT, tessera and self.network.vault is None),
-            (TESSERA_TABLES, tessera),
-            (TESSERA_MODE, tessera),
-            (TLS_HOST, self.holds_tls(organization, release)),
-            (CERTIFICATE_NAMES, self.holds_tls(organization, release)),
-        )
-        return tuple(name for name, needed in patch_conditions if needed)
-
-    def closing_patches(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        return (*super().closing_patches(organization, release), LOCKED_ACCOUNT)
 
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
         """The list of peers, which the hook of the founder's first node creates. Other organizations get it with

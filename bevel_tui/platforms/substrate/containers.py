@@ -13,10 +13,11 @@ from bevel_tui.platforms.common.container_changes import (
     ContainerChange,
     upgrade_containers,
 )
-from bevel_tui.platforms.substrate.chart_patches import BASE58_WITH_JQ
 from bevel_tui.platforms.substrate.placeholder_charts import IMAGE, INIT, MOUNTED_KEYS
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
+
+BASE58_WITH_JQ = "substrate-base58-with-jq"
 
 
 def supply_programs(network: Network, step: ReleaseStep) -> ReleaseStep:

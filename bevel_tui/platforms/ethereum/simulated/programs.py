@@ -179,7 +179,7 @@ async def propose(context: PodContext) -> None:
     method = _find_vote_method(context)
     join = bool(re.search(r",\s*true\]", context.args))
     for candidate in context.env.get("PROPOSE_VALIDATOR_ADDRS", "").split():
-        # the patched chart adds 0x exactly once (`chart_patches.vote_address`)
+        # the patched chart adds 0x exactly once (patch `vote_address`)
         is_patched = "#0x}" in context.args or "candidate" in context.args
         address = f"0x{candidate.removeprefix('0x')}" if is_patched else candidate
         for voter in context.env.get("EXISTING_VALIDATOR_URLS", "").split():

@@ -11,16 +11,17 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, asking_peer
-from bevel_tui.platforms.fabric.definitions.patches import (
+from bevel_tui.platforms.fabric.patch_names import (
     CHANNEL_JOB,
+    CLOSED_CONSOLE,
+    INIT_ONCE,
+    KEPT_APPROVAL,
     LEDGER_SEQUENCE,
+    NO_JOB_TOKEN,
     SERVER_ID,
-    SERVER_PROBE,
     SERVER_READINESS,
-    read_sequence_lines,
 )
-from bevel_tui.platforms.fabric.patch_names import CLOSED_CONSOLE, INIT_ONCE, KEPT_APPROVAL, NO_JOB_TOKEN
-from bevel_tui.platforms.fabric.patched_scripts import read_approval_check
+from bevel_tui.platforms.fabric.patched_scripts import SERVER_PROBE, read_approval_check, read_sequence_lines
 from bevel_tui.records.objects import MutableObject
 
 

@@ -18,9 +18,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
-from bevel_tui.platforms.fabric.definitions.patches import COLLECTIONS_FILE, read_sequence_lines
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
-from bevel_tui.platforms.fabric.patched_scripts import KEPT_APPROVAL_LINE
+from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, KEPT_APPROVAL_LINE, read_sequence_lines
 from bevel_tui.platforms.fabric.simulated.blocks import PEER_PORT, RunningNode, running_nodes
 from bevel_tui.platforms.fabric.simulated.channels import peer_certificate
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Ledgers, Package, digest

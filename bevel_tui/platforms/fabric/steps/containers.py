@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.container_changes import (
     BEVEL_ALPINE,
-    NO_DOWNLOADS,
     TEMPORARY_FOLDER,
     WITH_TOOLS,
     ContainerChange,
@@ -16,14 +15,12 @@ from bevel_tui.platforms.common.container_changes import (
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.patch_names import (
-    COUCHDB_ANY_USER,
-    IMAGE_SETTINGS,
     NO_DOCKER,
-    NO_GRPC_WEB,
-    SOURCE_PACKAGE,
 )
+from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
+from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import ReleaseStep
 
 Changes = dict[str, ContainerChange]
@@ -40,42 +37,33 @@ _ENROLMENT = ContainerChange(
 )
 _FOR_ALL: Changes = {BEVEL_ALPINE: WITH_TOOLS, images.BEVEL_TOOLS: _FABRIC_TOOLS}
 _FOR_NODES: Changes = {**_FOR_ALL, images.BEVEL_CA: _CA, "generate-certs": _ENROLMENT}
-#: by chart: the changes for the makers' tools, and the patches of its scripts. Other charts get `_FOR_ALL`
-_WITH_MAKERS_TOOLS: dict[str, tuple[Changes, tuple[str, ...]]] = {
-    "fabric-ca-server": (
-        {
-            BEVEL_ALPINE: WITH_TOOLS,
-            images.BEVEL_CA: _CA,
-            # it needs openssl
-            "ca-certs-init": ContainerChange(image=images.FABRIC_TOOLS_IMAGE, needs_bash=True, programs=("kubectl",)),
-        },
-        (NO_DOWNLOADS,),
-    ),
-    "fabric-orderernode": ({**_FOR_NODES, "kafka-healthcheck": _REMOVED}, (NO_DOWNLOADS,)),
-    "fabric-peernode": (_FOR_NODES, (NO_DOWNLOADS, COUCHDB_ANY_USER)),
-    "fabric-genesis": (
-        {**_FOR_ALL, "generate-artifacts": ContainerChange(programs=("kubectl",), folders=("/templates",))},
-        (NO_DOWNLOADS,),
-    ),
-    "fabric-chaincode-install": (
-        {
-            **_FOR_ALL,
-            "installchaincode": ContainerChange(
-                programs=("git", "git-remote-https"), folders=("/root",), env={"GOPATH": "/root/go"}
-            ),
-        },
-        (NO_DOWNLOADS, SOURCE_PACKAGE),
-    ),
-    "fabric-chaincode-commit": ({**_FOR_ALL, "commitchaincode": ContainerChange(folders=("/root",))}, (NO_DOWNLOADS,)),
-    "fabric-operations-console": (
-        {
-            **_FOR_ALL,
-            "couchdb": ContainerChange(image=images.COUCHDB_IMAGE, env=_HOME),
-            "fabric-console": ContainerChange(image=images.CONSOLE_IMAGE),
-        },
-        (),
-    ),
-    "fabric-external-chaincode": ({}, ()),  # the user's image
+#: by chart: the changes for the makers' tools. Other charts get `_FOR_ALL`
+_WITH_MAKERS_TOOLS: dict[str, Changes] = {
+    "fabric-ca-server": {
+        BEVEL_ALPINE: WITH_TOOLS,
+        images.BEVEL_CA: _CA,
+        # it needs openssl
+        "ca-certs-init": ContainerChange(image=images.FABRIC_TOOLS_IMAGE, needs_bash=True, programs=("kubectl",)),
+    },
+    "fabric-orderernode": {**_FOR_NODES, "kafka-healthcheck": _REMOVED},
+    "fabric-peernode": _FOR_NODES,
+    "fabric-genesis": {
+        **_FOR_ALL,
+        "generate-artifacts": ContainerChange(programs=("kubectl",), folders=("/templates",)),
+    },
+    "fabric-chaincode-install": {
+        **_FOR_ALL,
+        "installchaincode": ContainerChange(
+            programs=("git", "git-remote-https"), folders=("/root",), env={"GOPATH": "/root/go"}
+        ),
+    },
+    "fabric-chaincode-commit": {**_FOR_ALL, "commitchaincode": ContainerChange(folders=("/root",))},
+    "fabric-operations-console": {
+        **_FOR_ALL,
+        "couchdb": ContainerChange(image=images.COUCHDB_IMAGE, env=_HOME),
+        "fabric-console": ContainerChange(image=images.CONSOLE_IMAGE),
+    },
+    "fabric-external-chaincode": {},  # the user's image
 }
 
 
@@ -91,20 +79,21 @@ def has_grpc_web(network: Network) -> bool:
 
 def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     """Return the step with the network's images and state database. A Job that has finished with Bevel's images is not repeated."""
-    changes: Changes = {}
-    patches: tuple[str, ...] = ()
-    if images.has_makers_tools(network):
-        changes, patches = _WITH_MAKERS_TOOLS.get(step.chart, (_FOR_ALL, ()))
+    changes = _WITH_MAKERS_TOOLS.get(step.chart, _FOR_ALL) if images.has_makers_tools(network) else {}
     if step.chart == "fabric-ca-server" and network.has_current_defaults:
         changes = {**changes, "ca": ContainerChange(readiness=_build_probe())}
     elif step.chart == "fabric-orderernode":
         changes = {**changes, **_change_orderer(network)}
     elif step.chart == "fabric-peernode":
         changes = {**changes, **_change_peer(network, step)}
-        patches += (IMAGE_SETTINGS,) if images.has_makers_nodes(network) else ()
     if step.chart in ("fabric-orderernode", "fabric-peernode") and not has_grpc_web(network):
-        changes, patches = {**changes, "grpc-web": _REMOVED}, (*patches, NO_GRPC_WEB)
-    return upgrade_containers(step, changes, patches)
+        changes = {**changes, "grpc-web": _REMOVED}
+    traits = {
+        table.MAKERS_TOOLS: images.has_makers_tools(network),
+        table.MAKERS_NODES: images.has_makers_nodes(network),
+        table.WITHOUT_GRPC_WEB: not has_grpc_web(network),
+    }
+    return upgrade_containers(step, changes, select_patches(table.WITH_CONTAINERS.get(step.chart, ()), traits))
 
 
 def _choose_node_image(network: Network, program: str) -> str | None:

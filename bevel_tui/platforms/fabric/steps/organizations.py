@@ -15,24 +15,7 @@ from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
-from bevel_tui.platforms.fabric.patch_names import (
-    CA_PASSWORDS,
-    CCAAS_BUILDER,
-    CLI_REPLACEMENT,
-    CLI_STOP,
-    CLOSED_CONSOLE,
-    DIRECT_BLOCKS,
-    ENROLMENT_PASSWORDS,
-    GOSSIP_ENDPOINT,
-    GOSSIP_STATE,
-    METRICS,
-    NO_DOCKER,
-    OWN_PROGRAMS,
-    PEER_PORTS,
-    PROXY_NAME,
-    STOP_SIGNAL,
-    UTF8_SUBJECT,
-)
+from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, View, msp_id
 from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject, subject_of
 from bevel_tui.records.network import Network, Organization
@@ -120,11 +103,7 @@ class Organizations(View):
             values,
             (*release_steps.first_needs(self.network, organization), *(step.id for step in passwords)),
             images=("bevel-vault-mgmt",),
-            patches=(
-                STOP_SIGNAL,
-                *(() if subject_of(organization).isascii() else (UTF8_SUBJECT,)),
-                *((CA_PASSWORDS,) if organization.is_closed else ()),
-            ),
+            traits={table.UTF8_SUBJECT: not subject_of(organization).isascii()},
             produces=(Produced(secret, ("tls.crt", "tls.key"), ("tls.key",), keep=True),),
             endpoints=self.ca_endpoints(organization, release),
         )
@@ -180,7 +159,7 @@ class Organizations(View):
             images=("certs",),
             produces=self.enrolled(organization, release, first=first),
             endpoints=self.node_endpoints(organization, release, 7050),
-            patches=(STOP_SIGNAL, METRICS, OWN_PROGRAMS, *self.script_patches(organization, first)),
+            traits={table.FIRST: first},
             rerun=True,
             # its pod mounts the system channel's genesis block, which contains the certificates
             later=tuple(
@@ -243,28 +222,14 @@ class Organizations(View):
             files=(handoff.target_file,) if handoff is not None and handoff.target_file else (),
             produces=self.enrolled(organization, release, first=first, users=tuple(u.name for u in users)),
             endpoints=self.node_endpoints(organization, release, 7051),
-            patches=(
-                GOSSIP_STATE,
-                DIRECT_BLOCKS,
-                CLI_STOP,
-                STOP_SIGNAL,
-                METRICS,
-                OWN_PROGRAMS,
-                *self.script_patches(organization, first),
-                *((CCAAS_BUILDER,) if self.external_chaincode(organization) else ()),
-                GOSSIP_ENDPOINT,
-                *((CLI_REPLACEMENT,) if organization.is_closed and cli else ()),
-                *((PEER_PORTS,) if organization.is_closed else ()),
-                *((NO_DOCKER,) if self.lacks_docker(organization) else ()),
-            ),
+            traits={
+                table.FIRST: first,
+                table.CLI: cli,
+                table.CHAINCODE_SERVERS: self.external_chaincode(organization),
+                table.WITHOUT_DOCKER: self.lacks_docker(organization),
+            },
             rerun=True,
         )
-
-    def script_patches(self, organization: Organization, first: bool) -> tuple[str, ...]:
-        """The patches of the enrolment scripts, which belong to the first release of a namespace."""
-        if not first:
-            return ()
-        return (*((PROXY_NAME,) if self.exposed else ()), *((ENROLMENT_PASSWORDS,) if organization.is_closed else ()))
 
     def lacks_docker(self, organization: Organization) -> bool:
         """Whether its peers run without the Docker socket."""
@@ -312,10 +277,7 @@ class Organizations(View):
             probe="tls" if self.exposed else "tcp",
             service=f"{release.name}.{namespace}:3000",
         )
-        patches = (CLOSED_CONSOLE,) if organization.is_closed else ()
-        return self.release(
-            organization, release, values, (before[0].id,), patches=patches, version=OLD_VERSION, endpoints=(endpoint,)
-        )
+        return self.release(organization, release, values, (before[0].id,), version=OLD_VERSION, endpoints=(endpoint,))
 
     def enrolled(
         self, organization: Organization, release: NamedRelease, *, first: bool, users: tuple[str, ...] = ()

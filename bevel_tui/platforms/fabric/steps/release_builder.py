@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, cast
 
@@ -13,20 +14,20 @@ from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, fullname
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, fabric_roles, has_system_channel, releases_by_role
-from bevel_tui.platforms.fabric.patch_names import INGRESS_CLASS, METRICS, OPERATIONS_ROUTE, VAULT_CA
+from bevel_tui.platforms.fabric.patch_names import METRICS
+from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.placeholders import manifests
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, ReleaseStep
 
 #: version of the charts that Bevel has not changed since 1.0: console and chaincode
 OLD_VERSION = "1.0.0"
-WITHOUT_VAULT_CA = frozenset({"orderer", "peer", "genesis"})
-WITH_OPERATIONS = frozenset({"ca", "orderer", "peer"})
-WITH_INGRESS = WITH_OPERATIONS | {"console"}
+WITH_INGRESS = frozenset({"ca", "orderer", "peer", "console"})
 #: one ServiceAccount for all releases of a namespace, with the name in Bevel's sample files
 ACCOUNT = "vault-auth"
 
@@ -155,21 +156,25 @@ class View:
         *,
         images: tuple[str, ...] = (),
         patches: tuple[str, ...] = (),
+        traits: Mapping[str, bool] | None = None,
         version: str = VERSION,
         **more: Any,
     ) -> ReleaseStep:
-        """The step of a release. `more` are further fields.
+        """The step of a release. `traits` are its own ones for the table of patches, `more` are further fields.
 
         With `expects`, the step is taken as it is: the caller has listed its objects, and its values contain no large numbers.
         """
         if release.role in WITH_INGRESS and (ingress_class := self.ingress_class(organization)) != "haproxy":
             values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
-            patches = (*patches, INGRESS_CLASS)
-        if release.role in WITH_OPERATIONS and self.exposed and organization.is_closed:
-            patches = (*patches, OPERATIONS_ROUTE)
-        if release.role in WITHOUT_VAULT_CA and self.network.vault is not None and self.network.vault.ca is not None:
-            patches = (*patches, VAULT_CA)
-        patches = (*release_steps.common_patches(self.network), *patches)
+        conditions = {
+            table.CLOSED: organization.is_closed,
+            table.EXPOSED: self.exposed,
+            table.OTHER_INGRESS: self.ingress_class(organization) != "haproxy",
+            table.OWN_VAULT_CA: self.network.vault is not None and self.network.vault.ca is not None,
+            **(traits or {}),
+        }
+        from_table = select_patches(table.BY_CHART.get(release.chart, ()), conditions)
+        patches = (*release_steps.common_patches(self.network), *patches, *from_table)
         if version == VERSION:
             values = shared_chart_values.with_images(self.network, values, *images)
         namespace = self.namespace(organization)

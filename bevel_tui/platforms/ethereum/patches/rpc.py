@@ -1,30 +1,24 @@
-"""Patches that close the node charts of Besu and GoQuorum to strangers. `rpc_interfaces` explains the design."""
+"""Patches that close JSON-RPC of besu-node and quorum-node to strangers. `rpc_interfaces` explains the design."""
 
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterable
 from pathlib import Path
 
+from bevel_tui.platforms import ethereum
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_ALL_APIS, IPC_FOLDER, IPC_PATH, TOKEN_PORT
-from bevel_tui.records.chart_files import Tree, read_metadata, replace_in_templates
+from bevel_tui.records.chart_files import (
+    Tree,
+    read_metadata,
+    replace_in,
+)
+from bevel_tui.records.patches import define_patch
 
 _NODE = "templates/node-statefulset.yaml"
 _SERVICE = "templates/node-service.yaml"
 _SCRIPT = "files/rpc_proxy.js"
-
-#: the lines that replace the end of Tessera's script. The folder is a volume in memory
-_START_TESSERA = r"""empty='"password": ""'
-printf '%s"password": "%s"%s' "${CONFIG_TMPL%%"$empty"*}" "$PASSWORD" "${CONFIG_TMPL#*"$empty"}" > $TESSERA_HOME/crypto/config.json
-exec /tessera/bin/tessera --configfile $TESSERA_HOME/crypto/config.json"""
-
-
-def replace_in(tree: Tree, path: str, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
-    """Like `replace_in_templates`, in one template only."""
-    template = {path: tree[path]} if path in tree else {}
-    return {**tree, **replace_in_templates(template, pattern, new, what=what, times=times)}
 
 
 def _format_items(items: Iterable[object]) -> str:
@@ -32,7 +26,7 @@ def _format_items(items: Iterable[object]) -> str:
     return "".join(r"\1- " + json.dumps(item).replace("\\", "\\\\") + r"\n" for item in items)
 
 
-def add_proxy(tree: Tree, *, with_token: bool = False) -> Tree:
+def _add_proxy(tree: Tree, *, with_token: bool) -> Tree:
     """Open the node's Unix socket, and add the container that serves it, with its volumes and the ports of its Service.
 
     [(besu|quorum)-node/templates/node-statefulset.yaml, node-service.yaml]
@@ -59,15 +53,22 @@ def add_proxy(tree: Tree, *, with_token: bool = False) -> Tree:
     tree = replace_in(
         tree, _SERVICE, r"^( +)- name: metrics\n", _format_items(entries) + r"\g<0>", what="a port for metrics"
     )
-    return {**tree, _SCRIPT: Path(__file__).with_name("rpc_proxy.js").read_bytes()}
+    return {**tree, _SCRIPT: Path(ethereum.__file__).with_name("rpc_proxy.js").read_bytes()}
 
 
+@define_patch(rpc_interfaces.RPC_PROXY, "besu-node", "quorum-node")
+def add_plain_proxy(tree: Tree) -> Tree:
+    """Add the proxy, with only its port for administration."""
+    return _add_proxy(tree, with_token=False)
+
+
+@define_patch(rpc_interfaces.TOKEN_PROXY, "besu-node", "quorum-node")
 def add_token_proxy(tree: Tree) -> Tree:
     """Add the proxy, let both Mappings lead to its port that requires a token, and let the gateway require TLS.
 
     [(besu|quorum)-node/templates/node-service.yaml]
     """
-    tree = add_proxy(tree, with_token=True)
+    tree = _add_proxy(tree, with_token=True)
     backend = r"^(  service: .*:)\{\{ \.Values\.node\.\w+\.(?:rpc|ws)\.port \}\}$"
     tree = replace_in(tree, _SERVICE, backend, rf"\g<1>{TOKEN_PORT}", what="a Mapping for JSON-RPC", times=2)
     name = f"{{{{ include `{read_metadata(tree)['name']}.fullname` . }}}}"
@@ -77,51 +78,8 @@ def add_token_proxy(tree: Tree) -> Tree:
     return {**tree, "templates/rpc-hosts.yaml": "".join(f"---\n{json.dumps(host)}\n" for host in hosts).encode()}
 
 
+@define_patch(rpc_interfaces.NO_RPC_ROUTES, "besu-node", "quorum-node")
 def drop_rpc_routes(tree: Tree) -> Tree:
     """Remove the Mappings for JSON-RPC and WebSocket. [(besu|quorum)-node/templates/node-service.yaml]"""
     mapping = r"^---\napiVersion: .*\nkind: Mapping\n(?:(?: |metadata:|spec:).*\n?)+"
     return replace_in(tree, _SERVICE, mapping, "", what="a Mapping", times=2)
-
-
-def hide_database(tree: Tree) -> Tree:
-    """Let MySQL accept connections from its own pod only, and keep its password out of ConfigMaps and arguments.
-
-    A database that runs already keeps its password, which also protects Tessera's key.
-    [(besu|quorum)-tessera-node/templates/configmap.yaml, service.yaml, statefulset.yaml]
-    """
-    start = "".join(rf"\1{line}\n" for line in _START_TESSERA.splitlines())
-    replacements = (
-        (r'^( +"password": ).*,$', r'\1"",', "the database's password"),
-        (r"jdbc:mysql://\{\{[^}]*\}\}", "jdbc:mysql://127.0.0.1", "the database's address"),
-        (r"^  - name: mysql-db\n    protocol: .*\n(?:    .*\n)+", "", "the database's port"),
-        (
-            r"^( +)- name: mysql-db\n(?= +image:)",
-            r'\g<0>\1  args: ["--bind-address=127.0.0.1", "--loose-mysqlx=0"]\n',
-            "the database's container",
-        ),
-        (rf"^( +)(?:exec )?/tessera/bin/tessera .*{re.escape('jdbc.password=$PASSWORD')};\n", start, "Tessera's start"),
-    )
-    for pattern, new, what in replacements:
-        tree = replace_in_templates(tree, pattern, new, what=what)
-    return tree
-
-
-def lock_account(tree: Tree) -> Tree:
-    """Keep GoQuorum from signing transactions for its callers. Validators seal blocks with their node key instead.
-
-    The chart's switch is a value that must be null, which Flux does not pass on. [quorum-node/templates/node-statefulset.yaml]
-    """
-    unlock = (
-        r'\s*\{\{- if hasKey .* "unlock" \}\}\n *--unlock .*\n *\{\{- end \}\}'  # with the blanks after a backslash
-    )
-    return replace_in(tree, _NODE, unlock, "", what="--unlock")
-
-
-#: by the names in release steps
-PATCHES = {
-    rpc_interfaces.RPC_PROXY: add_proxy,
-    rpc_interfaces.TOKEN_PROXY: add_token_proxy,
-    rpc_interfaces.NO_RPC_ROUTES: drop_rpc_routes,
-    rpc_interfaces.PRIVATE_DATABASE: hide_database,
-    rpc_interfaces.LOCKED_ACCOUNT: lock_account,
-}

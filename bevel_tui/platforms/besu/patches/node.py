@@ -1,22 +1,41 @@
-"""Patches for Besu's charts only: for later versions than the charts know, the genesis, keys and the allowlist."""
+"""Patches of besu-node. Those that also fit GoQuorum stand in `ethereum.patches`."""
 
 from __future__ import annotations
 
 import json
 import re
 from pathlib import Path
+from textwrap import indent
 
+from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu import allowlist
-from bevel_tui.platforms.besu.containers import OWN_KEY_TOOL, UNREADY_ADDRESSES
-from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
+from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS, PRIVACY_APIS
-from bevel_tui.platforms.ethereum import chart_patches
-from bevel_tui.platforms.ethereum.closing_patches import replace_in
-from bevel_tui.records.chart_files import Tree, read_metadata, replace_in_templates
+from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.patch_names import KEYS_ONCE, PEER_RETRY, STOP_SIGNAL
+from bevel_tui.records.chart_files import (
+    Tree,
+    replace_in,
+    replace_in_templates,
+)
+from bevel_tui.records.patches import define_patch
 
+_KEY_TOOL = re.compile(
+    r"^( *)FOLDER_PATH=\$\(quorum-genesis-tool (?:.*\\\n)+.*\n(?:.*\n){0,2}?.*nodekey\.pub > /tmp/enode\n", re.MULTILINE
+)
+_KEYS_EXIST = """\
+name={{ template "besu-node.fullname" . }}
+{{- if eq .Values.global.vault.type "hashicorp" }}
+vaultBevelFunc "readJson" "${VAULT_SECRET_ENGINE}/${VAULT_SECRET_PREFIX}/$name-keys"
+{{- else }}
+SECRETS_AVAILABLE=$(kubectl get secret $name-keys --namespace {{ .Release.Namespace }} > /dev/null && echo yes)
+{{- end }}
+if [ "$SECRETS_AVAILABLE" = yes ] && kubectl get configmap $name-address --namespace {{ .Release.Namespace }}; then
+  echo "The keys of $name exist."
+else
+"""
 _NODE = "templates/node-statefulset.yaml"
 _CONFIG = "templates/besu-config-configmap.yaml"
-
 #: Metadata before 24.5.1 have only a number, which is 1 for Forest [besu: DatabaseMetadata.java]
 _KEEP_FOREST = (
     """if grep -Eqs 'FOREST|^[{]"version":1[,}]' {{ .Values.node.besu.dataPath }}/DATABASE_METADATA.json; """
@@ -31,6 +50,42 @@ def _replace_if_found(tree: Tree, path: str, pattern: str, new: str) -> Tree:
     return {**tree, path: re.sub(pattern, new, tree[path].decode(), flags=re.MULTILINE).encode()}
 
 
+def _with_script(tree: Tree, name: str) -> Tree:
+    return {**tree, f"files/{name}": Path(besu.__file__).with_name(name).read_bytes()}
+
+
+@define_patch(KEYS_ONCE, "besu-node")
+def keys_once(tree: Tree) -> Tree:
+    """Let a Besu node's hook create keys only if the node has none.
+
+    The genesis creates the validators' keys. The chart's hook created others nevertheless, for many seconds, and did not
+    use them. [besu-node/templates/node-hooks-pre-install.yaml]
+    """
+    path = "templates/node-hooks-pre-install.yaml"
+    text = tree.get(path, b"").decode()
+    matches = list(_KEY_TOOL.finditer(text))
+    if len(matches) != 1:  # a chart that differs works without this patch, only more slowly
+        return tree
+    (match,) = matches
+    block = indent(_KEYS_EXIST, match[1]) + indent(match[0], "  ") + f"{match[1]}fi\n"
+    return {**tree, path: f"{text[: match.start()]}{block}{text[match.end() :]}".encode()}
+
+
+@define_patch(PEER_RETRY, "besu-node")
+def shorten_peer_retry(tree: Tree) -> Tree:
+    """Let a Besu node dial its missing static peers every 5 seconds instead of every 60.
+
+    Validators do not know the members of other organizations. A member that starts before them, or whose gateway
+    restarts, has no peers until its next attempt. [besu-node/templates/node-statefulset.yaml]
+    """
+    path = "templates/node-statefulset.yaml"
+    variable = r'\1- name: BESU_XP2P_CHECK_MAINTAINED_CONNECTIONS_FREQUENCY\n\1  value: "5"\n\g<0>'
+    text, count = re.subn(r"^( +)- name: POD_IP$", variable, tree.get(path, b"").decode(), flags=re.MULTILINE)
+    # a chart that differs works without this patch, only more slowly
+    return {**tree, path: text.encode()} if count == 1 else tree
+
+
+@define_patch(CURRENT_OPTIONS, "besu-node", after=(STOP_SIGNAL,))
 def drop_removed_options(tree: Tree) -> Tree:
     """Remove the options that later versions refuse, and let a node open data in the Forest format.
 
@@ -42,6 +97,14 @@ def drop_removed_options(tree: Tree) -> Tree:
     return _replace_if_found(tree, _CONFIG, r"^ +privacy-onchain-groups-enabled=.*\n", "")
 
 
+@define_patch(
+    NO_PRIVACY_APIS,
+    "besu-node",
+    after=(
+        rpc_interfaces.RPC_PROXY,
+        rpc_interfaces.TOKEN_PROXY,
+    ),
+)
 def drop_privacy_apis(tree: Tree) -> Tree:
     """Remove the APIs for private transactions from the lists in the values, also from those of an adopted release.
 
@@ -53,6 +116,7 @@ def drop_privacy_apis(tree: Tree) -> Tree:
     return _replace_if_found(tree, _NODE, f",{','.join(PRIVACY_APIS)},", ",")
 
 
+@define_patch(FOREST, "besu-node")
 def keep_forest(tree: Tree) -> Tree:
     """Store data in the Forest format. [besu-node/templates/besu-config-configmap.yaml]"""
     if b"data-storage-format" in tree.get(_CONFIG, b""):
@@ -62,6 +126,7 @@ def keep_forest(tree: Tree) -> Tree:
     )
 
 
+@define_patch(LEGACY_ENCODING, "besu-node")
 def use_legacy_encoding(tree: Tree) -> Tree:
     """Let a validator write proposals that versions before 26.1.0 can read, so that an upgrade keeps the quorum.
 
@@ -72,41 +137,7 @@ def use_legacy_encoding(tree: Tree) -> Tree:
     return replace_in(tree, _NODE, r"^( +)- name: POD_IP$", variable, what="the variable POD_IP")
 
 
-def merge_genesis_additions(tree: Tree) -> Tree:
-    """Merge the value `ADDITIONS_VALUE` into the genesis. [besu-genesis/templates/genesis-job-init.yaml]"""
-    additions = f"{{{{ toJson .Values.{ADDITIONS_VALUE} | squote }}}}"
-    return replace_in_templates(
-        tree,
-        r"^( +)cp /tmp/genesis\.json\.raw (\S+)$",
-        rf"\1jq --argjson additions {additions} '. * $additions' /tmp/genesis.json.raw > \2 || exit 1",
-        what="the last change of the genesis",
-    )
-
-
-def _with_script(tree: Tree, name: str) -> Tree:
-    return {**tree, f"files/{name}": Path(__file__).with_name(name).read_bytes()}
-
-
-def use_own_key_tool(tree: Tree) -> Tree:
-    """Create keys and the genesis with `create_keys.js`.
-
-    [besu-genesis/templates/genesis-job-init.yaml, besu-node/templates/node-hooks-pre-install.yaml]
-    """
-    is_node = read_metadata(tree)["name"] == "besu-node"
-    path = "templates/node-hooks-pre-install.yaml" if is_node else "templates/genesis-job-init.yaml"
-    tree = replace_in(tree, path, r"\$\(quorum-genesis-tool ", "$(create_keys ", what="quorum-genesis-tool")
-    lines = (
-        "function create_keys {",
-        """  node - "$@" <<'END_OF_SCRIPT'""",
-        '{{- .Files.Get "files/create_keys.js" | nindent 14 }}',
-        "END_OF_SCRIPT",
-        "}",
-    )
-    function = "".join(f"{' ' * 14}{line}\n" for line in lines)
-    tree = replace_in(tree, path, r"^ {12}- \|\n", rf"\g<0>{function}", what="the start of a script")
-    return _with_script(tree, "create_keys.js")
-
-
+@define_patch(UNREADY_ADDRESSES, "besu-node")
 def publish_unready_addresses(tree: Tree) -> Tree:
     """Give a node's pod its DNS name before it is ready.
 
@@ -117,6 +148,7 @@ def publish_unready_addresses(tree: Tree) -> Tree:
     return replace_in(tree, service, r"^  type: ClusterIP\n", field, what="the type of the Service")
 
 
+@define_patch(allowlist.PEER_FILTER, "besu-node")
 def add_peer_filter(tree: Tree) -> Tree:
     """Put the allowlist in front of the p2p port. [besu-node/templates/node-statefulset.yaml, besu-config-configmap.yaml]"""
     lines = "".join(rf"\1{line}\n" for line in allowlist.LOOPBACK_ONLY)
@@ -126,17 +158,3 @@ def add_peer_filter(tree: Tree) -> Tree:
     )
     tree = replace_in(tree, _NODE, r"^( +)volumes:\n", rf"\1- {container}\n\g<0>", what="the volumes of the pod")
     return _with_script(tree, "peer_filter.js")
-
-
-#: by the names in release steps
-PATCHES = {
-    **chart_patches.PATCHES,
-    CURRENT_OPTIONS: drop_removed_options,
-    NO_PRIVACY_APIS: drop_privacy_apis,
-    FOREST: keep_forest,
-    LEGACY_ENCODING: use_legacy_encoding,
-    GENESIS_ADDITIONS: merge_genesis_additions,
-    OWN_KEY_TOOL: use_own_key_tool,
-    UNREADY_ADDRESSES: publish_unready_addresses,
-    allowlist.PEER_FILTER: add_peer_filter,
-}

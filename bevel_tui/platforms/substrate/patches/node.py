@@ -1,4 +1,4 @@
-"""Patches of the Substrate charts for closed organizations, and for scripts that install no packages."""
+"""Patches of substrate-node."""
 
 from __future__ import annotations
 
@@ -8,17 +8,11 @@ from bevel_tui.platforms.substrate.placeholder_charts import (
     KEYS_FOLDER,
     KEYS_KEY,
     MOUNTED_KEYS,
-    SUDO_IN_SECRET,
-    SUDO_KEY,
-    SUDO_SECRET,
 )
 from bevel_tui.records.chart_files import Tree, replace_in_templates
-from bevel_tui.records.shell import read_script
-
-BASE58_WITH_JQ = "substrate-base58-with-jq"
+from bevel_tui.records.patches import define_patch
 
 _NAMESPACE = r"--namespace \{\{ \.Release\.Namespace \}\}"
-
 _MOUNTS = f"""\
           - name: genesis
             mountPath: {GENESIS_FOLDER}
@@ -40,6 +34,7 @@ _VOLUMES = f"""\
 """
 
 
+@define_patch(MOUNTED_KEYS, "substrate-node")
 def mount_keys(tree: Tree) -> Tree:
     """Let a node read its keys and the chain's specification from volumes, so that it needs no token.
 
@@ -70,35 +65,3 @@ def mount_keys(tree: Tree) -> Tree:
     ):
         tree = replace_in_templates(tree, pattern, new, what=what, times=times)
     return tree
-
-
-def store_sudo_in_secret(tree: Tree) -> Tree:
-    """Write the phrase of the chain's sudo key into a Secret. The original writes it into the ConfigMap with the genesis.
-
-    The ConfigMap comes last, because a repeated Job creates a new chain unless it exists. [substrate-genesis/templates/genesis.yaml]
-    """
-    return replace_in_templates(
-        tree,
-        rf'^( +)(kubectl create configmap "{GENESIS}" (--namespace \{{\{{ \$org_name \}}\}}) \S+) (--from-file={SUDO_KEY}=\S+)$',
-        rf'\1kubectl delete secret "{SUDO_SECRET}" \3 --ignore-not-found\n\1kubectl create secret generic "{SUDO_SECRET}" \3 \4 || exit 1\n\1\2',
-        what="commands that store the genesis",
-    )
-
-
-def decode_base58_with_jq(tree: Tree) -> Tree:
-    """Let jq turn a node's id into its bytes, so that the Job needs no base58, xxd and bc. [substrate-genesis/templates/genesis.yaml]"""
-    program = " ".join(read_script(__file__, "decode_base58.jq").split())
-    tree = replace_in_templates(
-        tree,
-        r"^( +)base58=\$\(echo .*\n +arr_node_id=.*$",
-        rf"""\1arr_node_id=($(echo "$node_id" | jq -R '{program}'))""",
-        what="decodings of a node's id",
-        times=2,
-    )
-    return replace_in_templates(
-        tree, r'\$\(echo "obase=10; ibase=16; \$byte" \| bc\)', "$byte", what="calls of bc", times=2
-    )
-
-
-#: by the names in release steps
-PATCHES = {MOUNTED_KEYS: mount_keys, SUDO_IN_SECRET: store_sudo_in_secret, BASE58_WITH_JQ: decode_base58_with_jq}

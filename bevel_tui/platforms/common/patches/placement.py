@@ -1,10 +1,12 @@
-"""The chart patch that gives all pods a node selector and tolerations."""
+"""The patch that gives all pods a node selector and tolerations."""
 
 from __future__ import annotations
 
 import re
 
+from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.patches import define_patch
 
 _ACCOUNT = re.compile(r"^(?P<indent>[ ]+)serviceAccountName:.*$", re.MULTILINE)
 #: at the indentation of a pod's fields; the `hostname` of a route is indented less
@@ -12,6 +14,20 @@ _HOSTNAME = re.compile(r"^(?P<indent> {6})hostname:.*$", re.MULTILINE)
 _RESTART = re.compile(r"^(?P<indent>[ ]+)restartPolicy:.*$", re.MULTILINE)
 
 
+def _add_placement(match: re.Match[str]) -> str:
+    """Return the matched line, followed by the two fields at its indentation if their values are given."""
+    indent = match["indent"]
+    lines = [match[0]]
+    for key in ("nodeSelector", "tolerations"):
+        lines += [
+            f"{indent}{{{{- with ($.Values.global.placement | default dict).{key} }}}}",
+            f"{indent}{key}: {{{{ toJson . }}}}",
+            f"{indent}{{{{- end }}}}",
+        ]
+    return "\n".join(lines)
+
+
+@define_patch(POD_PLACEMENT)
 def pod_placement(tree: Tree) -> Tree:
     """Add ``global.placement.nodeSelector`` and ``global.placement.tolerations`` to every pod spec.
 
@@ -29,16 +45,3 @@ def pod_placement(tree: Tree) -> Tree:
     if patched == tree:
         raise UnexpectedError("its templates do not contain a pod spec")
     return patched
-
-
-def _add_placement(match: re.Match[str]) -> str:
-    """Return the matched line, followed by the two fields at its indentation if their values are given."""
-    indent = match["indent"]
-    lines = [match[0]]
-    for key in ("nodeSelector", "tolerations"):
-        lines += [
-            f"{indent}{{{{- with ($.Values.global.placement | default dict).{key} }}}}",
-            f"{indent}{key}: {{{{ toJson . }}}}",
-            f"{indent}{{{{- end }}}}",
-        ]
-    return "\n".join(lines)

@@ -1,0 +1,1 @@
+"""The patches of Bevel's charts for Besu, by chart. `platforms.patch_catalogue` finds them."""

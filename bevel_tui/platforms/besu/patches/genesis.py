@@ -1,0 +1,54 @@
+"""Patches of besu-genesis. That of the key tool also fits the hook of besu-node."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from bevel_tui.platforms import besu
+from bevel_tui.platforms.besu.containers import OWN_KEY_TOOL
+from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
+from bevel_tui.platforms.ethereum.patch_names import KEYS_ONCE
+from bevel_tui.records.chart_files import (
+    Tree,
+    read_metadata,
+    replace_in,
+    replace_in_templates,
+)
+from bevel_tui.records.patches import define_patch
+
+
+def _with_script(tree: Tree, name: str) -> Tree:
+    return {**tree, f"files/{name}": Path(besu.__file__).with_name(name).read_bytes()}
+
+
+@define_patch(GENESIS_ADDITIONS, "besu-genesis")
+def merge_genesis_additions(tree: Tree) -> Tree:
+    """Merge the value `ADDITIONS_VALUE` into the genesis. [besu-genesis/templates/genesis-job-init.yaml]"""
+    additions = f"{{{{ toJson .Values.{ADDITIONS_VALUE} | squote }}}}"
+    return replace_in_templates(
+        tree,
+        r"^( +)cp /tmp/genesis\.json\.raw (\S+)$",
+        rf"\1jq --argjson additions {additions} '. * $additions' /tmp/genesis.json.raw > \2 || exit 1",
+        what="the last change of the genesis",
+    )
+
+
+@define_patch(OWN_KEY_TOOL, "besu-genesis", "besu-node", after=(KEYS_ONCE,))
+def use_own_key_tool(tree: Tree) -> Tree:
+    """Create keys and the genesis with `create_keys.js`.
+
+    [besu-genesis/templates/genesis-job-init.yaml, besu-node/templates/node-hooks-pre-install.yaml]
+    """
+    is_node = read_metadata(tree)["name"] == "besu-node"
+    path = "templates/node-hooks-pre-install.yaml" if is_node else "templates/genesis-job-init.yaml"
+    tree = replace_in(tree, path, r"\$\(quorum-genesis-tool ", "$(create_keys ", what="quorum-genesis-tool")
+    lines = (
+        "function create_keys {",
+        """  node - "$@" <<'END_OF_SCRIPT'""",
+        '{{- .Files.Get "files/create_keys.js" | nindent 14 }}',
+        "END_OF_SCRIPT",
+        "}",
+    )
+    function = "".join(f"{' ' * 14}{line}\n" for line in lines)
+    tree = replace_in(tree, path, r"^ {12}- \|\n", rf"\g<0>{function}", what="the start of a script")
+    return _with_script(tree, "create_keys.js")

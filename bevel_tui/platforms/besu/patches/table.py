@@ -1,0 +1,26 @@
+"""Which Besu node gets which patch. `versions.list_patches` chooses those that its version needs."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.besu import allowlist, containers, versions
+from bevel_tui.platforms.ethereum import patch_names
+from bevel_tui.platforms.ethereum.patches.table import HOLDS_TLS, INTERNAL, SHARED_ROWS
+from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE
+from bevel_tui.records.patches import Row
+
+ALLOWLIST, CURRENT_DEFAULTS = "allowlist", "current defaults"
+_FOR_VERSIONS = (versions.CURRENT_OPTIONS, versions.NO_PRIVACY_APIS, versions.FOREST, versions.LEGACY_ENCODING)
+
+NODE_ROWS: tuple[Row, ...] = (
+    (patch_names.DROP_WS_MAPPING, INTERNAL),
+    (patch_names.STOP_SIGNAL,),
+    (PEERS_AT_ONCE,),
+    (patch_names.CERTIFICATE_NAMES, HOLDS_TLS),
+    (patch_names.KEYS_ONCE,),
+    (patch_names.PEER_RETRY,),
+    *SHARED_ROWS,
+    *((name, name) for name in _FOR_VERSIONS),
+    (allowlist.PEER_FILTER, ALLOWLIST),
+    (containers.OWN_KEY_TOOL, CURRENT_DEFAULTS),
+    (containers.UNREADY_ADDRESSES, CURRENT_DEFAULTS),
+)

@@ -1,0 +1,103 @@
+"""Patches of corda-network-service. Two also fit the charts of nodes and of Corda Enterprise."""
+
+from __future__ import annotations
+
+import re
+
+from bevel_tui.platforms.corda.chart_parts import (
+    AUTHORITY_DAYS,
+    CERTIFICATE_DAYS,
+    HOOK_PULL_SECRET,
+    NO_ADMIN_ROUTES,
+    PUBLIC_PATHS,
+)
+from bevel_tui.records.chart_files import (
+    Tree,
+    UnexpectedError,
+    replace_in_templates,
+    templates,
+)
+from bevel_tui.records.patches import define_patch
+
+#: the lifetime that Corda Enterprise's PKI tool gives to its CAs [cenm/templates/hooks-pre-install.yaml]
+AUTHORITY = 7300
+#: the lifetime that Bevel's other charts give to certificates of gateways
+DAYS = 1024
+_PULLS = re.compile(r"^\s*imagePullSecrets:", re.MULTILINE)
+_ACCOUNT = re.compile(r"^( +)serviceAccountName:.*\n", re.MULTILINE)
+
+
+def _add_pull_secret(match: re.Match[str]) -> str:
+    indent = match[1]
+    lines = (
+        "{{- if .Values.image.pullSecret }}",
+        "imagePullSecrets:",
+        "  - name: {{ .Values.image.pullSecret }}",
+        "{{- end }}",
+    )
+    return match[0] + "".join(f"{indent}{line}\n" for line in lines)
+
+
+@define_patch(AUTHORITY_DAYS, "corda-network-service")
+def authority_days(tree: Tree) -> Tree:
+    """Extend the certificates of the network's root, doorman and network map, which would end after 1000 days.
+
+    No certificate of a node outlives them, and a node does not start with an expired one (corda/corda:
+    KeyStoreHandler.kt). [corda-network-service/templates/hooks-pre-install.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +openssl (?:req -x509|x509  -req) .*)-days 10(?:24|00) (.*(?:cordarootca|cordadoormanca|cordanetworkmap)\b.*)$",
+        rf"\1-days {AUTHORITY} \2",
+        what="commands that sign a CA",
+        times=3,
+    )
+
+
+@define_patch(NO_ADMIN_ROUTES, "corda-network-service")
+def narrow_routes(tree: Tree) -> Tree:
+    """Publish only Corda's protocol of doorman and network map, without their administration.
+
+    Emissary replaces a Mapping's prefix with ``/`` unless it has a rewrite. [corda-network-service/templates/service.yaml]
+    """
+    for service, path in PUBLIC_PATHS.items():
+        tree = replace_in_templates(
+            tree,
+            rf"^  prefix: /\n(?=  service: \{{\{{ \.Release\.Name \}}\}}-{service}\.)",
+            rf"  prefix: {path}\n  rewrite: {path}\n",
+            what=f"routes to the {service}",
+        )
+    return tree
+
+
+@define_patch(CERTIFICATE_DAYS, "corda-network-service", "corda-node", "cenm", "enterprise-node")
+def certificate_days(tree: Tree) -> Tree:
+    """Extend the certificates of doorman, network map and nodes, which would end after a month.
+
+    ``openssl req -x509`` without ``-days`` uses 30 days. Nothing renews these certificates, and every node of every
+    organization trusts them. [corda-certs-gen/templates/job.yaml]
+    """
+    place = "charts/corda-certs-gen/templates/job.yaml"
+    part = replace_in_templates(
+        {path: content for path, content in tree.items() if path == place},
+        r"^( +openssl req -x509) (-out \S+ -keyout \S+ -newkey rsa:2048 -nodes -sha256 \\)$",
+        rf"\1 -days {DAYS} \2",
+        what="commands that sign a certificate",
+        times=3,
+    )
+    return {**tree, **part}
+
+
+@define_patch(HOOK_PULL_SECRET, "corda-network-service", "corda-node", "cenm")
+def hook_pull_secret(tree: Tree) -> Tree:
+    """Add the pull secret to the pods of hooks, the only pods without one.
+
+    [cenm, corda-network-service, corda-node: templates/hooks-pre-install.yaml, hooks-pre-delete.yaml]
+    """
+    patched = dict(tree)
+    for path, text in templates(tree).items():
+        if path.startswith("templates/hooks-") and not _PULLS.search(text):
+            patched[path] = _ACCOUNT.sub(_add_pull_secret, text).encode()
+    if patched == tree:
+        raise UnexpectedError("no hook without a pull secret")
+    return patched

@@ -1,0 +1,184 @@
+"""Patches of corda-node, and of Corda Enterprise's enterprise-node."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+
+from bevel_tui.platforms import corda
+from bevel_tui.platforms.corda.chart_parts import (
+    ADVERTISED_PORT,
+    PASSWORD_VARIABLES,
+)
+from bevel_tui.platforms.corda.placeholder_node_chart import (
+    NODE_INFO_CONTAINER,
+    REGISTRATION_CHECKED,
+    STORE_KEYS_CONTAINER,
+    TOKENLESS_LOGS,
+)
+from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates
+from bevel_tui.records.patches import define_patch
+from bevel_tui.records.shell import read_script
+
+#: Inserted before the hook's first request: a Secret that an earlier run created without the network map is useless.
+_MADE_WITHOUT_MAP = r"""
+if [ -n "$VAULT_SECRET" ] && [ -z "$(echo "$VAULT_SECRET" | jq -r '.nmstruststore_base64')" ]; then
+  SECRETS_AVAILABLE="no"
+fi
+if truststore=$(kubectl get secret {{ .Release.Name }}-certs --namespace {{ .Release.Namespace }} \
+  -o jsonpath='{.data.network-map-truststore\.jks}' 2>/dev/null) && [ -z "$truststore" ]; then
+  kubectl delete secret {{ .Release.Name }}-certs --namespace {{ .Release.Namespace }}
+fi
+"""
+#: Replaces a single request to the network map, which answers some seconds after its pod is ready.
+_TRUSTSTORE = r"""
+tries=0
+until DOWNLOAD && [ -s network-map-truststore.jks ]; do
+  tries=$((tries + 1))
+  if [ "$tries" -ge 60 ]; then
+    echo "Error: no truststore from the network map at {{ .Values.nodeConf.networkMapURL }}"
+    exit 1
+  fi
+  sleep 5
+done
+"""
+#: Inserted after the registration, because the script ignores its exit code.
+_REGISTERED = r"""
+if [ ! -s ${BASE_DIR}/certificates/sslkeystore.jks ]; then
+  echo "Error in initial-registration"
+  exit 1
+fi
+"""
+_NODE = "templates/statefulset-node.yaml"
+#: the parts of the container corda-logs
+_LOGS = re.compile(
+    r"^(?P<head> {6}- name: corda-logs\n.*?#!/usr/bin/env sh\n)"
+    r"(?P<functions>.*?)"
+    r"^ {8}\{\{- if \.Values\.nodeConf\.notary\.enabled \}\}\n(?P<register>.*?)^ {8}\{\{- end \}\}\n"
+    r"(?P<store> {8}\{\{- if .*?)"
+    r'(?P<follow> {10}echo "Completed \.\.\."\n.*?)'
+    r"(?P<mounts> {8}volumeMounts:\n.*?)(?= {6}volumes:\n)",
+    re.MULTILINE | re.DOTALL,
+)
+#: Nodes are installed when the notary is ready, and they stop if a notary is registered after their start.
+_READY_WHEN_DONE = """\
+        readinessProbe:
+          exec:
+            command: ["test", "-e", "/tmp/done"]
+          periodSeconds: 5
+"""
+_NODE_INFO = """\
+      {{{{- if and .Values.nodeConf.notary.enabled (not .Values.nodeConf.notary.adminURL) }}}}
+      - name: {name}
+        image: {{{{ .Values.image.initContainer }}}}
+        imagePullPolicy: {{{{ .Values.image.pullPolicy }}}}
+        command: ["sh", "-c"]
+        args:
+        - |
+{script}{probe}        volumeMounts:
+        - name: node-volume
+          mountPath: /base/corda
+          readOnly: true
+      {{{{- end }}}}
+"""
+_ADVERTISED = re.compile(r'^(additionalP2PAddresses: .*:)443("\])$', re.MULTILINE)
+
+
+def _indent_lines(text: str) -> str:
+    """A replacement text, with the indentation of the replaced line."""
+    return "\n".join(rf"\1{line}" for line in text.strip("\n").replace("\\", r"\\").split("\n"))
+
+
+@define_patch(REGISTRATION_CHECKED, "corda-node")
+def registration_checked(tree: Tree) -> Tree:
+    """Let a node wait for the network map's truststore, and let a failed registration fail its container.
+
+    The original hook asks once. Without an answer it writes an empty truststore, the registration ends with success,
+    and later runs keep its empty key stores. [corda-node/templates/hooks-pre-install.yaml, statefulset-node.yaml]
+    """
+    tree = replace_in_templates(
+        tree,
+        r'^( +)(if \[ "\$SECRETS_AVAILABLE" == "yes" \]\n +then\n +echo "Certificates found for)',
+        rf"{_indent_lines(_MADE_WITHOUT_MAP)}\n\1\2",
+        what="checks for existing certificates",
+    )
+    tree = replace_in_templates(
+        tree,
+        r"^( +)wget --no-check-certificate (\S*\{\{.*\}\}/network-map/truststore -O network-map-truststore\.jks)$",
+        _indent_lines(_TRUSTSTORE).replace("DOWNLOAD", r"wget --tries=1 --timeout=20 --no-check-certificate \2"),
+        what="downloads of the truststore",
+    )
+    tree = replace_in_templates(
+        tree,
+        r"^( +)(java .* initial-registration .*)$",
+        rf"\1\2\n{_indent_lines(_REGISTERED)}",
+        what="registrations",
+    )
+    return replace_in_templates(
+        tree,
+        r"if \[ -e /opt/corda/certificates/truststore\.jks \]",
+        "if [ -s /opt/corda/certificates/truststore.jks ]",
+        what="checks for an earlier registration",
+    )
+
+
+@define_patch(TOKENLESS_LOGS, "corda-node")
+def split_logs_container(tree: Tree) -> Tree:
+    """Store a node's keys in an init container, so that no container that keeps running needs a token.
+
+    A notary with ``nodeConf.notary.adminURL`` logs in there with the variable NMS_PASSWORD. The original uses the public
+    address and its database's password. A notary without that value prints its description, see `notary_registration`.
+    [corda-node/templates/statefulset-node.yaml]
+    """
+    text = tree.get(_NODE, b"").decode()
+    logs = _LOGS.search(text)
+    if logs is None:
+        raise UnexpectedError(f"{_NODE} has no container corda-logs that stores the keys")
+    register = logs["register"]
+    for old, new in (
+        ("={{ .Values.nodeConf.dataSourcePassword }}", "=${NMS_PASSWORD}"),
+        ("={{ .Values.nodeConf.networkMapURL }}", "={{ .Values.nodeConf.notary.adminURL }}"),
+    ):
+        if old not in register:
+            raise UnexpectedError(f"the registration of a notary does not contain {old}")
+        register = register.replace(old, new)
+    if_registers, end = "        {{- if .Values.nodeConf.notary.adminURL }}\n", "        {{- end }}\n"
+    script = textwrap.indent(read_script(corda.__file__, "print_node_info.sh"), " " * 10)
+    containers = (
+        f"{logs['head']}{if_registers}{register}          touch /tmp/done\n{end}{logs['follow']}"
+        f"{if_registers}{_READY_WHEN_DONE}{end}{logs['mounts']}"
+        + _NODE_INFO.format(name=NODE_INFO_CONTAINER, script=script, probe=_READY_WHEN_DONE)
+    )
+    store_keys = (
+        logs["head"].replace("corda-logs", STORE_KEYS_CONTAINER) + logs["functions"] + logs["store"] + logs["mounts"]
+    )
+    before, anchor, after = text[: logs.start()].partition("      - name: init-cordapps\n")
+    if not anchor:
+        raise UnexpectedError(f"{_NODE} has no container init-cordapps")
+    return {**tree, _NODE: f"{before}{store_keys}{anchor}{after}{containers}{text[logs.end() :]}".encode()}
+
+
+@define_patch(ADVERTISED_PORT, "enterprise-node")
+def advertised_port(tree: Tree) -> Tree:
+    """Let an Enterprise node publish its own p2p port instead of 443.
+
+    At port 443, the gateway terminates TLS with its own certificate, but peers require the node's certificate.
+    [enterprise-node/files/node.conf, additionalP2PAddresses]
+    """
+    text = tree.get("files/node.conf", b"").decode()
+    changed_text, count = _ADVERTISED.subn(r"\1{{ .Values.global.proxy.p2p }}\2", text)
+    if count != 1:
+        raise UnexpectedError(f"{count} advertised addresses in files/node.conf (expected one)")
+    return {**tree, "files/node.conf": changed_text.encode()}
+
+
+@define_patch(PASSWORD_VARIABLES, "enterprise-node")
+def unquote_passwords(tree: Tree) -> Tree:
+    """Let an Enterprise node read passwords from variables, which its configuration replaces only outside quotes.
+
+    [enterprise-node/files/node.conf]
+    """
+    text, count = re.subn(rb'(password: )"(\{\{ \S+\.password \}\})"', rb"\1\2", tree.get("files/node.conf", b""))
+    if count != 2:
+        raise UnexpectedError(f"{count} quoted passwords in files/node.conf (expected two)")
+    return {**tree, "files/node.conf": text}

@@ -1,0 +1,9 @@
+"""Names of patches of the charts for Besu and GoQuorum. Releases store them, so they never change."""
+
+DROP_WS_MAPPING = "drop-ws-mapping"
+VOTE_METHOD = "vote-method"
+VOTE_ADDRESS = "vote-address"
+STOP_SIGNAL = "ethereum-stop-signal"
+CERTIFICATE_NAMES = "tessera-certificate-names"
+KEYS_ONCE = "besu-keys-once"
+PEER_RETRY = "besu-peer-retry"

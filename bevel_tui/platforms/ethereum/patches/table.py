@@ -1,0 +1,27 @@
+"""The part that the tables of Besu and GoQuorum share: traits of a node, and the patches that close it.
+
+The order of the rows is part of a release's digest, so the tables do not change. Later patches are corrections.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.common.pod_policy import NO_TRACING
+from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
+from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.placeholder_charts import ROUTE_TIMEOUT
+from bevel_tui.records.patches import Row
+
+# traits of a node's release. One node of a namespace holds the certificate of its transaction managers
+CLOSED, EXPOSED, INTERNAL, PLACED, WITHOUT_VAULT = "closed", "exposed", "internal", "placed", "without Vault"
+TOKEN, WITHOUT_TOKEN, WITHOUT_RPC, TESSERA, HOLDS_TLS = "token", "without token", "without RPC", "Tessera", "holds TLS"
+
+#: the rows that follow the first ones of each ledger. The planner gives an open node `ROUTE_TIMEOUT` last
+SHARED_ROWS: tuple[Row, ...] = (
+    (POD_PLACEMENT, PLACED),
+    (ROUTE_TIMEOUT, CLOSED, EXPOSED),
+    (rpc_interfaces.RPC_PROXY, CLOSED, WITHOUT_TOKEN),
+    (rpc_interfaces.TOKEN_PROXY, CLOSED, TOKEN),
+    (rpc_interfaces.NO_RPC_ROUTES, CLOSED, WITHOUT_RPC, EXPOSED),
+    (rpc_interfaces.PRIVATE_DATABASE, CLOSED, TESSERA),
+    (NO_TRACING, CLOSED, TESSERA),
+)

@@ -1,0 +1,40 @@
+"""Patches of the charts that vote for a validator."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.ethereum.patch_names import (
+    VOTE_ADDRESS,
+    VOTE_METHOD,
+)
+from bevel_tui.records.chart_files import (
+    Tree,
+    replace_in_templates,
+)
+from bevel_tui.records.patches import define_patch
+
+
+@define_patch(VOTE_METHOD, "besu-propose-validator")
+def vote_method(tree: Tree) -> Tree:
+    """Let the shell insert the name of the voting method. The chart has the variable in single quotes, so it requests
+    a method called ``$CONSENSUS_METHOD``, and the Job succeeds with any answer.
+
+    [besu-propose-validator/templates/besu-propose-validator.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r'"method":"\$CONSENSUS_METHOD"',
+        '"method":"\'"$CONSENSUS_METHOD"\'"',
+        what="$CONSENSUS_METHOD within single quotes",
+    )
+
+
+@define_patch(VOTE_ADDRESS, "besu-propose-validator", "quorum-propose-validator")
+def vote_address(tree: Tree) -> Tree:
+    """Add ``0x`` to the address exactly once. Nodes require it, but the tool that creates the keys writes addresses
+    without it."""
+    return replace_in_templates(
+        tree,
+        r"""\["'"\$propose_val_addr"'",""",
+        r"""["0x'"${propose_val_addr#0x}"'",""",
+        what="$propose_val_addr in a request",
+    )

@@ -1,0 +1,114 @@
+"""Patches of the charts that create a genesis, create a channel and join it."""
+
+from __future__ import annotations
+
+import re
+
+from bevel_tui.platforms.fabric import patched_scripts
+from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.patch_names import (
+    EVERY_ORDERER,
+    FOREIGN_ORDERERS,
+    ONE_JOIN_JOB,
+    PEER_WAIT,
+)
+from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
+from bevel_tui.records.patches import define_patch
+
+_SCRIPT = re.compile(r"^( +)args:\n\1- \|-\n", re.MULTILINE)
+_ASKS_PEER = re.compile(r"^ +peer (?:channel join|lifecycle chaincode|chaincode invoke)|_CMD=\"peer ", re.MULTILINE)
+_ANCHOR_JOB = re.compile(
+    r"^(?P<condition>\{\{- if .*\n)(?s:.*)^ {6}containers:\n(?P<container> {6}- name: anchorpeer\n(?s:.*))",
+    re.MULTILINE,
+)
+_ENDS_WITH_CONTAINERS = re.compile(r"\n {6}containers:(?:\n(?: {6}[- ].*| *))+\Z")
+
+
+@define_patch(FOREIGN_ORDERERS, "fabric-genesis")
+def foreign_orderers(tree: Tree) -> Tree:
+    """Create the directory for the certificate of another organization's orderer before it is written.
+
+    The script does so only for orderers of its own organization. [fabric-genesis/templates/job.yaml]
+    """
+    folder = r"\$\{OUTPUT_PATH_PEER\}/\{\{ \$org\.name \}\}/orderers/\{\{ \$orderer\.name \}\}/tls"
+    return replace_in_templates(
+        tree,
+        rf'^( +)(echo "\$CONFIG_FILE" \| base64 -d > )({folder})(/server\.crt)\n',
+        r"\1mkdir -p \3\n\1\2\3\4\n",
+        what="a certificate written for an orderer",
+    )
+
+
+@define_patch(EVERY_ORDERER, "fabric-osnadmin-channel-create")
+def every_orderer(tree: Tree) -> Tree:
+    """Let the Job that creates a channel wait for each orderer, and fail if one is not in the channel afterwards.
+
+    The script prints the error of an orderer that does not answer, continues with the next one and succeeds. Nothing
+    would ever put this orderer into the channel.
+    [fabric-osnadmin-channel-create/templates/osn_create_channel.yaml]
+    """
+    waiting, checking, ending = (
+        text.replace("\\", r"\\")
+        for text in (
+            patched_scripts.ORDERER_WAIT_LINE,
+            patched_scripts.ORDERER_ABSENT_LINE,
+            patched_scripts.EVERY_ORDERER_LINE,
+        )
+    )
+    patched = replace_in_templates(
+        tree,
+        r"^( +)CHANNEL_LIST_QUERY_RESPONSE=.*\n",
+        rf"\1{waiting}\n\g<0>",
+        what="a query for an orderer's channels",
+    )
+    return replace_in_templates(
+        patched,
+        r"^( +)( {2}echo \$CHANNEL_LIST_QUERY_RESPONSE\n +fi\n)( +\{\{- end \}\}\n)( +)(workingDir: )",
+        rf"\1\2\1{checking}\n\3\4  {ending}\n\4\5",
+        what="the end of a channel's script",
+    )
+
+
+@define_patch(
+    PEER_WAIT,
+    "fabric-channel-join",
+    "fabric-chaincode-install",
+    "fabric-chaincode-approve",
+    "fabric-chaincode-commit",
+    "fabric-chaincode-invoke",
+    "fabric-external-chaincode-install",
+)
+def peer_wait(tree: Tree) -> Tree:
+    """Let Jobs wait up to two minutes for their peer. The scripts try once and fail.
+
+    The peer's pod has no readiness probe, so it is ready before the peer listens. Its Service is headless: after a
+    restart, its name can be unknown for 30 s, because the cluster's DNS caches the missing name.
+    [fabric-channel-join/templates/join_channel.yaml; fabric-chaincode-*/templates,
+    fabric-external-chaincode-install/templates]
+    """
+    patched, script_count = dict(tree), 0
+    for path, text in templates(tree).items():
+        head, mark, containers = text.partition("\n      containers:\n")
+        if not mark or not _ASKS_PEER.search(containers):
+            continue
+        patched_containers, count = _SCRIPT.subn(rf"\g<0>\1  {PEER_WAIT_LINE}\n", containers)
+        patched[path], script_count = (head + mark + patched_containers).encode(), script_count + count
+    if script_count != 1:
+        raise UnexpectedError(f"{script_count} scripts that query a peer in its templates")
+    return patched
+
+
+@define_patch(ONE_JOIN_JOB, "fabric-channel-join", after=(PEER_WAIT,))
+def one_join_job(tree: Tree) -> Tree:
+    """Set the anchor peer in a second container of the Job that joins the channel.
+
+    Helm runs the two hooks one after the other, although neither needs the other. For Fabric 2.5 only, whose container
+    needs no further volume. [fabric-channel-join/templates/join_channel.yaml, anchorpeer.yaml]
+    """
+    join_path, anchor_path = "templates/join_channel.yaml", "templates/anchorpeer.yaml"
+    join_job = tree.get(join_path, b"").decode().rstrip()
+    anchor_job = _ANCHOR_JOB.search(tree.get(anchor_path, b"").decode())
+    if anchor_job is None or not _ENDS_WITH_CONTAINERS.search(join_job):
+        raise UnexpectedError("no Jobs that join a channel and set an anchor peer in its templates")
+    patched = {path: content for path, content in tree.items() if path != anchor_path}
+    return {**patched, join_path: f"{join_job}\n{anchor_job['condition']}{anchor_job['container']}".encode()}

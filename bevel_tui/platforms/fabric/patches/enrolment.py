@@ -1,0 +1,112 @@
+"""Patches of fabric-catools, the subchart that enrols orderers and peers. Two also fit the Job of the genesis."""
+
+from __future__ import annotations
+
+from textwrap import indent
+
+from bevel_tui.platforms.fabric import exposure
+from bevel_tui.platforms.fabric.exposure.password_names import (
+    ADMIN_VARIABLE,
+    NODE_VARIABLE,
+    user_variable,
+)
+from bevel_tui.platforms.fabric.patch_names import (
+    ENROLMENT_PASSWORDS,
+    OWN_PROGRAMS,
+    PROXY_NAME,
+    VAULT_CA,
+)
+from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
+from bevel_tui.records.patches import define_patch
+from bevel_tui.records.shell import read_script
+
+
+@define_patch(PROXY_NAME, "fabric-orderernode", "fabric-peernode")
+def proxy_name(tree: Tree) -> Tree:
+    """Add the host of a node's gRPC-Web port, ``<node>-proxy``, to the node's certificate.
+
+    Browsers refuse the certificate otherwise. [fabric-catools/templates/configmap.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r'^( +CSR_HOSTS="\$\{CSR_HOSTS\},)(\$\{(?:ORDERER|PEER)_NAME\})(\.\$\{i\})"$',
+        r'\1\2\3,\2-proxy\3"',
+        what="names of a node's certificate",
+        times=3,
+    )
+
+
+@define_patch(ENROLMENT_PASSWORDS, "fabric-orderernode", "fabric-peernode")
+def enrol_with_passwords(tree: Tree) -> Tree:
+    """Let the enrolment scripts use passwords from variables instead of ``<name>-pw``, and print none.
+
+    A repeated Job also leaves existing users alone. The script would give them the type ``user``, which no channel
+    accepts, and request certificates that it never stores. [fabric-catools/templates/configmap.yaml]
+    """
+    functions = indent(read_script(exposure.__file__, "enrolment_client.sh"), "    ").replace("\\", r"\\")
+    return replace_all(
+        tree,
+        ("tracing", r"^    set -x\n", functions, 5),
+        ("the client's debug log", r"(fabric-ca-client .*?) -d ", r"\1 ", 29),
+        ("the administrator's password", r'="Admin@\$\{FULLY_QUALIFIED_ORG_NAME\}-pw"', f'="${{{ADMIN_VARIABLE}}}"', 5),
+        ("a node's password", r"\$\{PEER\}-pw", f"${{{NODE_VARIABLE}}}", 9),
+        ("a user's password", r'="\$\{USER\}@\S+-pw"', f'=$(printenv "{user_variable("")}${{USER//-/_}}")', 1),
+        ("existing users", r"else # If User certificate exists", "elif false; then", 1),
+        ("a login for an affiliation", r"(affiliation add \S+ -u https://)\S+@", r"\1", 2),
+        ("a login", r"(fabric-ca-client enroll(?: .*)?) -u (https://\S+@\S+)", r'FABRIC_CA_CLIENT_URL="\2" \1', 19),
+        (
+            "a registration",
+            r"fabric-ca-client register --id.name (\S+) --id.secret (\S+)",
+            r'register_identity \1 "\2"',
+            6,
+        ),
+    )
+
+
+@define_patch(OWN_PROGRAMS, "fabric-orderernode", "fabric-peernode", "fabric-genesis")
+def own_programs(tree: Tree) -> Tree:
+    """Let the enrolment and genesis Jobs install jq, curl and kubectl only if their image lacks one of them.
+
+    Each Job downloads them from public hosts, which takes seconds, and longer in a cluster without a way there. It also
+    takes kubectl for amd64 on every node. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    """
+    architecture = "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')"
+    return replace_in_templates(
+        replace_in_templates(tree, r"(?<=/bin/linux/)amd64(?=/kubectl;)", architecture, what="a download of kubectl"),
+        r"^( +)(?:apt-get update --allow-releaseinfo-change\n +)?packages_to_install=.*\n +install_packages .*\n"
+        r" +# Download kubectl binary\n +curl -LO .*\n +chmod u\+x kubectl .*\n",
+        r"\1if ! { command -v jq && command -v curl && command -v kubectl; } >/dev/null; then\n\g<0>\1fi\n",
+        what="programs installed by a Job",
+    )
+
+
+@define_patch(VAULT_CA, "fabric-orderernode", "fabric-peernode", "fabric-genesis")
+def vault_ca(tree: Tree) -> Tree:
+    """Let the enrolment and genesis Jobs trust Vault's own CA, ``global.vault.tls``.
+
+    All other pods of Fabric mount it over the public CAs, but curl in these two refuses Vault. With Bevel's images, they
+    need the public CAs for their downloads first. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    """
+    job_templates = {path: content for path, content in tree.items() if path.endswith("templates/job.yaml")}
+    for pattern, new, patched_part in (
+        (
+            r"^( +)volumes:\n",
+            r"\1volumes:\n\1{{- with .Values.global.vault.tls }}\n\1- name: own-vault-ca\n\1  secret:\n"
+            r"\1    secretName: {{ . }}\n\1{{- end }}\n",
+            "volumes of a Job",
+        ),
+        (
+            r"^( +)volumeMounts:\n",
+            r"\1volumeMounts:\n\1{{- if .Values.global.vault.tls }}\n\1- name: own-vault-ca\n"
+            r"\1  mountPath: /own-vault-ca\n\1{{- end }}\n",
+            "mounts of a Job",
+        ),
+        (
+            r"^( +)\. /scripts/bevel-vault\.sh\n",
+            r"\1{{- if .Values.global.vault.tls }}\n\1export CURL_CA_BUNDLE=/own-vault-ca/ca.crt.pem\n"
+            r"\1{{- end }}\n\1. /scripts/bevel-vault.sh\n",
+            "a script that talks to Vault",
+        ),
+    ):
+        job_templates = replace_in_templates(job_templates, pattern, new, what=patched_part)
+    return {**tree, **job_templates}

@@ -1,0 +1,100 @@
+"""Patches that fit several of the charts for CAs, orderers and peers."""
+
+from __future__ import annotations
+
+import re
+
+from bevel_tui.platforms.fabric.chart_facts import PUBLIC_OPERATIONS
+from bevel_tui.platforms.fabric.patch_names import (
+    INGRESS_CLASS,
+    METRICS,
+    NO_GRPC_WEB,
+    OPERATIONS_ROUTE,
+    STOP_SIGNAL,
+)
+from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
+from bevel_tui.records.patches import define_patch
+
+_START = re.compile(
+    r"""^ +(?=peer node start|tini -- |fabric-ca-server start )|(?<=&& )(?=orderer"\]|fabric-ca-server start )""",
+    re.MULTILINE,
+)
+
+
+@define_patch(STOP_SIGNAL, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
+def stop_signal(tree: Tree) -> Tree:
+    """Let the ledger programs receive SIGTERM from Kubernetes, so that they close their databases and exit at once.
+
+    The charts start them as children of a shell, which does not forward the signal. Kubernetes killed each pod after
+    its grace period of 30 s. [fabric-ca-server/templates/statefulset.yaml; fabric-peernode and fabric-orderernode,
+    templates/node-statefulset.yaml]
+    """
+    patched, program_count = dict(tree), 0
+    for path in ("templates/statefulset.yaml", "templates/node-statefulset.yaml"):
+        text, count = _START.subn(r"\g<0>exec ", tree.get(path, b"").decode())
+        if count:
+            patched[path], program_count = text.encode(), program_count + count
+    if program_count not in (
+        1,
+        2,
+    ):  # an orderer; a peer and its CouchDB; a CA with and without a configuration of its own
+        raise UnexpectedError(f"{program_count} ledger programs started by a shell in its templates")
+    return patched
+
+
+@define_patch(METRICS, "fabric-orderernode", "fabric-peernode")
+def channel_metrics(tree: Tree) -> Tree:
+    """Let peers and orderers publish the heights and consenters of their channels at their operations service.
+
+    Fabric has metrics only if the configuration names a provider. [fabric-peernode and fabric-orderernode,
+    templates/configmap.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)(CORE|ORDERER)(_OPERATIONS_LISTENADDRESS: .*)\n",
+        r"\g<0>\1\2_METRICS_PROVIDER: prometheus\n",
+        what="address of the operations service",
+    )
+
+
+@define_patch(INGRESS_CLASS, "fabric-ca-server", "fabric-orderernode", "fabric-peernode", "fabric-operations-console")
+def ingress_class(tree: Tree) -> Tree:
+    """Use the class of the existing gateway, ``global.ingressClass``. The charts contain ``haproxy``."""
+    patched = dict(tree)
+    for path, text in templates(tree).items():
+        patched_text = re.sub(
+            r'^(\s*(?:ingressClassName|kubernetes\.io/ingress\.class): )"haproxy"\s*?$',
+            r"\1{{ .Values.global.ingressClass | quote }}",
+            text,
+            flags=re.MULTILINE,
+        )
+        if patched_text != text:
+            patched[path] = patched_text.encode()
+    if patched == tree:
+        raise UnexpectedError("no Ingress of class haproxy in its templates")
+    return patched
+
+
+@define_patch(OPERATIONS_ROUTE, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
+def limit_operations_route(tree: Tree) -> Tree:
+    """Publish only `PUBLIC_OPERATIONS` of the operations service, at which anyone can change the log level (``/logspec``).
+
+    [fabric-ca-server, fabric-orderernode and fabric-peernode: templates/service.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)- path: /\n +pathType: Prefix\n((?:.*\n){4} +number: 9443\n)",
+        "".join(rf"\1- path: {path}\n\1  pathType: Exact\n\2" for path in PUBLIC_OPERATIONS),
+        what="the route of the operations service",
+    )
+
+
+@define_patch(NO_GRPC_WEB, "fabric-orderernode", "fabric-peernode")
+def remove_grpc_web_port(tree: Tree) -> Tree:
+    """Remove the port and the route of a node without a gRPC-Web proxy. [fabric-orderernode and fabric-peernode, templates/service.yaml]"""
+    tree = replace_in_templates(
+        tree, r"^  - (?:.*\n    )?name: grpc-web\n(?:    .*\n)*?    port: 7443\n", "", what="the port of gRPC-Web"
+    )
+    return replace_in_templates(
+        tree, r"^  - host: \S+ \S+ \S+-proxy\..*\n(?:    .*\n)+? +number: 7443\n", "", what="the route of gRPC-Web"
+    )

@@ -1,0 +1,47 @@
+"""Patches of quorum-genesis."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.quorum.placeholder_charts import (
+    GENESIS_FUNCTION,
+    KEPT,
+    KEPT_GENESIS,
+)
+from bevel_tui.records.chart_files import Tree, replace_in_templates
+from bevel_tui.records.patches import define_patch
+
+
+@define_patch(GENESIS_FUNCTION, "quorum-genesis")
+def genesis_function(tree: Tree) -> Tree:
+    """Define the function that writes the genesis into Vault, because the Job also calls it without Vault.
+
+    [quorum-genesis/templates/genesis-job-init.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( *)(safeWriteSecret\(\) \{\n *# Placeholder:)",
+        r"\1safeWriteGenesis() { return 0; }\n\1\2",
+        what="a safeWriteSecret that does nothing",
+    )
+
+
+@define_patch(KEPT_GENESIS, "quorum-genesis")
+def kept_genesis(tree: Tree) -> Tree:
+    """Keep an existing genesis, like besu-genesis.
+
+    The Job replaces the genesis at every run, but keeps the validators' keys. If a network was removed without its
+    data and deployed again, its genesis would not match its keys and volumes.
+    [quorum-genesis/templates/genesis-job-init.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( *)# Use quorum-genesis-tool to generate genesis, keys and other required files\n",
+        r'\1if kubectl get configmap "quorum-genesis" --namespace {{ .Release.Namespace }} &> /dev/null \\\n'
+        r'\1  && kubectl get secret "quorum-node-validator-0-{{ .Release.Namespace }}-keys" '
+        r"--namespace {{ .Release.Namespace }} &> /dev/null; then\n"
+        rf'\1  echo "{KEPT}"\n'
+        r"\1  exit 0\n"
+        r"\1fi\n"
+        r"\g<0>",
+        what="the place where a genesis is created",
+    )

@@ -1,0 +1,33 @@
+"""Which GoQuorum node gets which patch."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.ethereum import patch_names, placeholder_tessera_charts, rpc_interfaces
+from bevel_tui.platforms.ethereum.patches.table import (
+    CLOSED,
+    EXPOSED,
+    HOLDS_TLS,
+    INTERNAL,
+    SHARED_ROWS,
+    TESSERA,
+    WITHOUT_VAULT,
+)
+from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE
+from bevel_tui.platforms.quorum.placeholder_charts import DATA_VOLUME, PTM_URL, WS_UPGRADE
+from bevel_tui.records.patches import Row
+
+NODE_ROWS: tuple[Row, ...] = (
+    (patch_names.DROP_WS_MAPPING, INTERNAL),
+    (WS_UPGRADE, EXPOSED),
+    (DATA_VOLUME,),
+    (patch_names.STOP_SIGNAL,),
+    (PEERS_AT_ONCE,),
+    (PTM_URL, TESSERA),
+    (placeholder_tessera_charts.TESSERA_SCRIPT, TESSERA, WITHOUT_VAULT),
+    (placeholder_tessera_charts.TESSERA_TABLES, TESSERA),
+    (placeholder_tessera_charts.TESSERA_MODE, TESSERA),
+    (placeholder_tessera_charts.TLS_HOST, HOLDS_TLS),
+    (patch_names.CERTIFICATE_NAMES, HOLDS_TLS),
+    *SHARED_ROWS,
+    (rpc_interfaces.LOCKED_ACCOUNT, CLOSED),
+)

@@ -1,0 +1,45 @@
+"""Patches of substrate-genesis."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms import substrate
+from bevel_tui.platforms.substrate.containers import BASE58_WITH_JQ
+from bevel_tui.platforms.substrate.placeholder_charts import (
+    GENESIS,
+    SUDO_IN_SECRET,
+    SUDO_KEY,
+    SUDO_SECRET,
+)
+from bevel_tui.records.chart_files import Tree, replace_in_templates
+from bevel_tui.records.patches import define_patch
+from bevel_tui.records.shell import read_script
+
+
+@define_patch(SUDO_IN_SECRET, "substrate-genesis")
+def store_sudo_in_secret(tree: Tree) -> Tree:
+    """Write the phrase of the chain's sudo key into a Secret. The original writes it into the ConfigMap with the genesis.
+
+    The ConfigMap comes last, because a repeated Job creates a new chain unless it exists. [substrate-genesis/templates/genesis.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        rf'^( +)(kubectl create configmap "{GENESIS}" (--namespace \{{\{{ \$org_name \}}\}}) \S+) (--from-file={SUDO_KEY}=\S+)$',
+        rf'\1kubectl delete secret "{SUDO_SECRET}" \3 --ignore-not-found\n\1kubectl create secret generic "{SUDO_SECRET}" \3 \4 || exit 1\n\1\2',
+        what="commands that store the genesis",
+    )
+
+
+@define_patch(BASE58_WITH_JQ, "substrate-genesis")
+def decode_base58_with_jq(tree: Tree) -> Tree:
+    """Let jq turn a node's id into its bytes, so that the Job needs no base58, xxd and bc. [substrate-genesis/templates/genesis.yaml]"""
+    program = " ".join(read_script(substrate.__file__, "decode_base58.jq").split())
+    tree = replace_in_templates(
+        tree,
+        r"^( +)base58=\$\(echo .*\n +arr_node_id=.*$",
+        rf"""\1arr_node_id=($(echo "$node_id" | jq -R '{program}'))""",
+        what="decodings of a node's id",
+        times=2,
+    )
+    return replace_in_templates(
+        tree, r'\$\(echo "obase=10; ibase=16; \$byte" \| bc\)', "$byte", what="calls of bc", times=2
+    )
