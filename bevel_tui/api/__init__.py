@@ -65,6 +65,7 @@ from bevel_tui.api.runs import (
     domains,
     missing_roles,
     prepare,
+    preview,
     private_charts,
     published,
 )
@@ -136,6 +137,7 @@ __all__ = [
     "open_ledger_entry",
     "plan",
     "prepare",
+    "preview",
     "private_charts",
     "publish_volumes",
     "published",

@@ -23,10 +23,3 @@ async def resolve_running(network: Network, kubeconfig: str | None = None) -> Ne
     from bevel_tui.deploy.read_running_network import read_running_defaults
 
     return await read_running_defaults(network, kubeconfig)
-
-
-async def list_version_notes(network: Network, kubeconfig: str | None = None) -> tuple[str, ...]:
-    """What a deployment of the Network would mean for the version that runs. The clusters are only read."""
-    from bevel_tui.deploy.read_running_network import read_version_notes
-
-    return await read_version_notes(network, kubeconfig)

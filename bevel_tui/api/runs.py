@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.public_material import Place, Published
     from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
-    from bevel_tui.deploy.plan_diff import Change
+    from bevel_tui.deploy.plan_diff import Change, Preview
     from bevel_tui.network.model import Network
     from bevel_tui.reachability.dns.record_formats import Form
     from bevel_tui.records.dns import DomainState
@@ -110,6 +110,13 @@ async def changes(network: Network, options: RunOptions | None = None) -> list[C
     from bevel_tui.deploy.plan_diff import find_changes
 
     return await find_changes(network, None, options)
+
+
+async def preview(network: Network, options: RunOptions | None = None) -> Preview:
+    """What a deployment would do now: its `effects` in the ledger's words, and the `changes` behind them, as in `changes`."""
+    from bevel_tui.deploy.plan_diff import preview_deployment
+
+    return await preview_deployment(network, None, options)
 
 
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:

@@ -19,12 +19,14 @@ from bevel_tui.backup.volume_pod import delete_leftover_jobs, needed_rights, run
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import network_labels
+from bevel_tui.clusters.state import volume_marks
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.survey.permissions import Need, describe_needs, find_missing_rights, render_roles
 
@@ -294,6 +296,11 @@ async def _describe_volume(node: Node, claim: str) -> Volume:
     claim_object = await client.get(ObjectRef("v1", "PersistentVolumeClaim", claim, node.namespace))
     if claim_object is None:
         raise BevelError(Code.STEP_FAILED, f"PersistentVolumeClaim {node.namespace}/{claim} is missing.")
+    mark = volume_marks.read_mark(
+        claim_object, volume_marks.find_pod(claim_object, await client.list("v1", "Pod", node.namespace))
+    )
+    if mark is not None:  # a restored volume must tell which versions can read it
+        get_mutable(claim_object, "metadata", "annotations")[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
     kind = claim_object["spec"].get("storageClassName")
     try:
         storage_class = await client.get(ObjectRef(CLASS, "StorageClass", kind)) if kind else None
@@ -321,7 +328,11 @@ def _strip_class(storage_class: Mapping[str, Any]) -> dict[str, Any]:
 
 def _select_metadata(obj: Mapping[str, Any]) -> dict[str, Any]:
     meta = obj["metadata"]
-    annotations = {key: value for key, value in (meta.get("annotations") or {}).items() if key.startswith(_HELM)}
+    annotations = {
+        key: value
+        for key, value in (meta.get("annotations") or {}).items()
+        if key.startswith((_HELM, volume_marks.ANNOTATION))
+    }
     metadata = {
         "name": meta["name"],
         "namespace": meta.get("namespace"),

@@ -90,7 +90,7 @@ def _print_changes(network: Network, run_options: RunOptions, output: str) -> in
     from bevel_tui.output import changes
 
     render_changes = changes.to_json if output == "jsonl" else changes.text
-    text = render_changes(network.name, asyncio.run(api.changes(network, run_options)))
+    text = render_changes(network.name, asyncio.run(api.preview(network, run_options)))
     sys.stdout.write(text.removesuffix("\n") + "\n")
     return ExitCode.OK
 

@@ -20,7 +20,8 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
-from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+from bevel_tui.cli.common.confirmation import describe_contexts
+from bevel_tui.cli.common.effects_question import confirm_effects
 from bevel_tui.cli.common.options import is_served, shows_screens
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
@@ -83,7 +84,6 @@ def deploy(preset: str, **options: object) -> int:
 
 
 async def _run_deployment(preset: str, options: Deployment) -> int:
-    from bevel_tui.api.running_network import list_version_notes
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.views.next_steps import after, lines
     from bevel_tui.views.run_panels import without_records
@@ -94,15 +94,6 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
     plan = api.plan(network)
     for source in filter(None, (options.charts, options.gateway_charts)):
         _must_exist(source)
-    if not options.sandbox:
-        is_asked = not options.yes and sys.stdin.isatty()
-        version_notes = await list_version_notes(network, options.kubeconfig) if is_asked else ()
-        confirm(
-            f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
-            yes=options.yes,
-            details=tuple(dict.fromkeys((*plan.notes, *version_notes))),
-            remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
-        )
     run_options = RunOptions(
         kubeconfig=options.kubeconfig,
         charts=options.charts,
@@ -111,6 +102,14 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
         allow_destructive=options.allow_destructive,
         forget_clusters=options.forget_clusters,
     )
+    if not options.sandbox and not options.yes:
+        await confirm_effects(
+            f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
+            network,
+            run_options,
+            notes=plan.notes,
+            remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
+        )
     if options.output == "screen":
         code, view = await _on_screen(preset, network, run_options, options)
     else:

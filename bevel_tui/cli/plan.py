@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.effects_question import judge_changes
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
-    from bevel_tui.deploy.plan_diff import Change
     from bevel_tui.network.model import Network
 
 
@@ -23,6 +22,9 @@ if TYPE_CHECKING:
 @click.option("-o", "--output", type=click.Choice(["text", "json", "mermaid"]), default="text", show_default=True)
 @click.option("--diff", is_flag=True, help="Read the clusters and show what would change, and why.")
 @click.option("--exit-code", is_flag=True, help="Like --diff, but exit with code 6 if anything would change.")
+@click.option(
+    "--manifests", metavar="NODE", help="Print the manifests of a node, such as carrier/peer0, with secrets masked."
+)
 @options.kubeconfig
 @options.charts
 @options.allow
@@ -51,6 +53,7 @@ def plan(
     output: str,
     diff: bool,
     exit_code: bool,
+    manifests: str | None,
     kubeconfig: str | None,
     charts: str | None,
     gateway_charts: str | None,
@@ -62,6 +65,15 @@ def plan(
     from bevel_tui.plan.build import refuse_new_network
 
     network = options.load_network(preset, own, decide=False)
+    if manifests is not None:
+        if diff or exit_code or output == "mermaid":
+            raise BevelError(Code.USAGE, "--manifests cannot be combined with --diff, --exit-code or -o mermaid.")
+        from bevel_tui.clusters.options import RunOptions
+        from bevel_tui.output.manifests import print_manifests
+
+        sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
+        asyncio.run(print_manifests(network, manifests, sources, as_json=output == "json"))
+        return ExitCode.OK
     if not (diff or exit_code):
         if charts is None:
             refuse_new_network(network)
@@ -80,24 +92,16 @@ def plan(
         forget_clusters=forget_clusters,
         journal=False,
     )
-    plan_changes = asyncio.run(api.changes(network, run_options))
+    preview = asyncio.run(api.preview(network, run_options))
     from bevel_tui.output import changes
 
     render_changes = changes.to_json if output == "json" else changes.text
-    sys.stdout.write(render_changes(network.name, plan_changes).removesuffix("\n") + "\n")
+    sys.stdout.write(render_changes(network.name, preview).removesuffix("\n") + "\n")
     sys.stdout.flush()
     if output == "text":
-        _print_version_notes(network, kubeconfig)
+        sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
         _warn_of_exposure(network, kubeconfig)
-    return judge_changes(plan_changes, exit_code=exit_code)
-
-
-def _print_version_notes(network: Network, kubeconfig: str | None) -> None:
-    """Say on stderr that an upgrade cannot be undone, or that the version is no longer maintained."""
-    from bevel_tui.api.running_network import list_version_notes
-
-    for note in asyncio.run(list_version_notes(network, kubeconfig)):
-        sys.stderr.write(f"note: {note}\n")
+    return judge_changes(preview.changes, exit_code=exit_code)
 
 
 def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
@@ -111,50 +115,6 @@ def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
         paper.line(f"warning [{warning.code}]: {warning.facts['organization']}: {warning.summary}")
     for remedy in dict.fromkeys(" ".join(filter(None, (warning.remedy, warning.command))) for warning in warnings):
         paper.line(f"  remedy: {remedy}")
-
-
-def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
-    """Return the exit code for printed changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
-
-    Records alone prove no loss if they do not identify these clusters, because somebody may have copied them. Without
-    `exit_code`, that is a warning.
-    """
-    if remedy := " ".join(dict.fromkeys(change.remedy for change in changes if change.remedy)):
-        refusal = BevelError(
-            Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
-        )
-        if exit_code or not all(change.is_presumed for change in changes if change.remedy):
-            raise refusal
-        from bevel_tui.output import errors
-
-        errors.show(refusal, is_warning=True)
-    _refuse_destructive(changes)
-    if codes := ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle)):
-        raise BevelError(Code.NOT_ADMITTED, f"The clusters would refuse a part of this deployment ({codes}).")
-    return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
-
-
-def _refuse_destructive(changes: Sequence[Change]) -> None:
-    """Raises BevelError(DESTRUCTIVE) for changes of the preset that a deployment refuses."""
-    needed = list(dict.fromkeys(change.needs for change in changes if change.needs))
-    hopeless = [change for change in changes if change.group == "refuse" and change.differences and not change.needs]
-    if not needed and not hopeless:
-        return
-    if hopeless:
-        from bevel_tui.deploy.decide.loss_gate import IMPOSSIBLE
-
-        raise BevelError(
-            Code.DESTRUCTIVE,
-            "This deployment is blocked because the change cannot be applied to a running network.",
-            details=tuple(f"{change.step}: {change.cause}" for change in hopeless),
-            remedy=IMPOSSIBLE,
-        )
-    flags = " ".join(f"--allow-destructive {name}" for name in needed)
-    raise BevelError(
-        Code.DESTRUCTIVE,
-        "This deployment is blocked because it would delete network data.",
-        remedy=f"Undo the change in the preset. To delete the data, add: {flags}",
-    )
 
 
 def _print_plan(network: Network, output: str) -> None:

@@ -13,14 +13,18 @@ async def claims_of(client: Cluster, step: ReleaseStep) -> tuple[ObjectRef, ...]
     sets = [item.ref.name for item in step.expects if item.ref.kind == "StatefulSet"]
     if not sets:
         return ()
-    claim_pattern = re.compile(rf".+-({'|'.join(map(re.escape, sets))})-\d+")
     claims = await client.list("v1", "PersistentVolumeClaim", step.namespace)
     names = (str(claim["metadata"]["name"]) for claim in claims)
     return tuple(
         ObjectRef("v1", "PersistentVolumeClaim", name, step.namespace)
         for name in names
-        if claim_pattern.fullmatch(name)
+        if any(is_claim_of(name, stateful_set) for stateful_set in sets)
     )
+
+
+def is_claim_of(claim: str, stateful_set: str) -> bool:
+    """Whether Kubernetes would give this name to a claim of the StatefulSet."""
+    return re.fullmatch(rf".+-{re.escape(stateful_set)}-\d+", claim) is not None
 
 
 async def has_existing_data(client: Cluster, step: ReleaseStep) -> bool:

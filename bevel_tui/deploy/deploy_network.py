@@ -45,6 +45,8 @@ from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.deploy.run.workdir import workdir
+from bevel_tui.deploy.running import stages, volumes
+from bevel_tui.deploy.running.nodes import list_changed_releases
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import CheckStep, HandoffStep
@@ -97,10 +99,13 @@ async def _deploy(run: Run, ctx: RunContext) -> None:
     changing_clusters = _find_changing_clusters(ctx, repairs)
     is_changing = bool(changing_clusters or run.history.removals.steps)
     await record_keys.read_before_changes(run, is_changing=is_changing)
+    stages.begin_changes(run, is_changing=is_changing)
     outdated_records = await find_outdated_records(run, ctx)
     if not is_changing and not are_facts_outdated(run, outdated_records):
         outdated_records = {}
     changing_clusters |= outdated_records.keys()
+    if run.history.new_state is not None and run.history.new_state.stage == "begun":  # its end is recorded everywhere
+        changing_clusters |= ctx.clusters.keys()
     unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
     await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
     if changing_clusters:
@@ -127,6 +132,7 @@ async def _change_clusters(
         if taken_over:
             ctx.decisions = await decide_steps(ctx, observe_clusters(run))
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
+        await volumes.mark_before_changes(run, list_changed_releases(ctx) if run.planner else ())
         marked_clusters = await _mark_pending(run, ctx, names)
         is_complete = False
         try:

@@ -35,7 +35,8 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
-from bevel_tui.records.effects import GENESIS
+from bevel_tui.platforms.common.version_facts import describe_maintenance
+from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
@@ -157,6 +158,20 @@ class Change:
     is_presumed: bool = False
     #: the diagnosis code of the reason why the cluster would refuse the step, such as ``POD-SECURITY``
     obstacle: str = ""
+    #: it stands for a guarded effect of the preset, and not for a step
+    is_effect: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Preview:
+    """What a deployment would do now: `effects` on the ledger, and the `changes` of releases and objects behind them.
+
+    `notes` are about the version that would run.
+    """
+
+    effects: tuple[Effect, ...] = ()
+    changes: tuple[Change, ...] = ()
+    notes: tuple[str, ...] = ()
 
 
 async def find_changes(
@@ -166,6 +181,17 @@ async def find_changes(
     *,
     parts: Backends | None = None,
 ) -> list[Change]:
+    """Return the changes of `preview_deployment`."""
+    return list((await preview_deployment(network, plan, options, parts=parts)).changes)
+
+
+async def preview_deployment(
+    network: Network,
+    plan: PlanLike | None = None,
+    options: RunOptions | None = None,
+    *,
+    parts: Backends | None = None,
+) -> Preview:
     """Compare `plan` with the clusters. If it is None, the plan is made from the state that the clusters have recorded.
 
     Raises the same BevelErrors as a deployment before its first change, except for destructive changes without
@@ -178,47 +204,45 @@ async def find_changes(
     try:
         with workdir() as work:
             ctx = await compare_run(run, watcher, work)
-            state_verdicts = [verdict for verdict in run.history.verdicts if verdict.is_about_state]
-            loss_gate.enforce(v for v in state_verdicts if v.change.kind in {"use-genesis", "use-unfinished"})
-            all_changes = [*map(_describe_verdict, state_verdicts), *_destructive_changes(run)]
-            all_changes += [
-                Change(
-                    missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse"
-                )
-                for missing in await external_dns_credentials.find(ctx)
-            ]
-            refused_names = {verdict.change.organization for verdict in state_verdicts}
-            remedies = {
-                step: v.remedy
-                for v in run.history.verdicts
-                if v.change.kind == "replace-release"
-                for step in v.change.steps
-            }
-            repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx, await rerun_jobs_after_volume_loss.find(ctx))
-            for step in run.plan.steps:
-                decision = ctx.decisions.get(step.id)
-                if step.organization in refused_names:
-                    continue
-                if step.id in repairs:
-                    all_changes.append(Change(step.id, "repair", repairs[step.id]))
-                if decision is not None and (may_change(decision) or decision.action == "refuse"):
-                    all_changes.append(
-                        replace(await _describe_change(ctx, step, decision), remedy=remedies.get(step.id, ""))
-                    )
-            all_changes += [
-                Change(
-                    name,
-                    "remove",
-                    f"it no longer exists, and neither do its organizations ({', '.join(organizations)})",
-                    "remove",
-                )
-                for name, organizations in list_forgotten_clusters(run).items()
-            ]
-            all_changes = _add_obstacles(all_changes, await find_obstacles(ctx))
-            return all_changes + [_removal_change(run, step) for step in ctx.schedule.removals]
+            changes = tuple(await _list_changes(run, ctx))
+            return Preview(run.history.effects if changes else (), changes, tuple(describe_maintenance(run.network)))
     finally:
         await watcher.close()
         await close_connections(run.clusters.values())
+
+
+async def _list_changes(run: Run, ctx: RunContext) -> list[Change]:
+    state_verdicts = [verdict for verdict in run.history.verdicts if verdict.is_about_state]
+    loss_gate.enforce(v for v in state_verdicts if v.change.kind in {"use-genesis", "use-unfinished"})
+    all_changes = [*map(_describe_verdict, state_verdicts), *_destructive_changes(run)]
+    all_changes += [
+        Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")
+        for missing in await external_dns_credentials.find(ctx)
+    ]
+    refused_names = {verdict.change.organization for verdict in state_verdicts}
+    remedies = {
+        step: v.remedy for v in run.history.verdicts if v.change.kind == "replace-release" for step in v.change.steps
+    }
+    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx, await rerun_jobs_after_volume_loss.find(ctx))
+    for step in run.plan.steps:
+        decision = ctx.decisions.get(step.id)
+        if step.organization in refused_names:
+            continue
+        if step.id in repairs:
+            all_changes.append(Change(step.id, "repair", repairs[step.id]))
+        if decision is not None and (may_change(decision) or decision.action == "refuse"):
+            all_changes.append(replace(await _describe_change(ctx, step, decision), remedy=remedies.get(step.id, "")))
+    all_changes += [
+        Change(
+            name,
+            "remove",
+            f"it no longer exists, and neither do its organizations ({', '.join(organizations)})",
+            "remove",
+        )
+        for name, organizations in list_forgotten_clusters(run).items()
+    ]
+    all_changes = _add_obstacles(all_changes, await find_obstacles(ctx))
+    return all_changes + [_removal_change(run, step) for step in ctx.schedule.removals]
 
 
 def _add_obstacles(changes: list[Change], obstacles: list[Obstacle]) -> list[Change]:
@@ -265,9 +289,11 @@ def _destructive_changes(run: Run) -> list[Change]:
         is_allowed = effect.kind != "never" and effect.name in run.options.allow_destructive
         action: Action = "update" if is_allowed else "refuse"
         group: Group = "change" if is_allowed else "refuse"
-        difference = Difference(effect.path, effect.before, effect.after)
+        differences = (Difference(effect.path, effect.before, effect.after),) if effect.path else ()
         needs = "" if effect.kind == "never" or is_allowed else effect.name
-        destructive_changes.append(Change(effect.path, action, effect.reason, group, (difference,), needs))
+        destructive_changes.append(
+            Change(effect.path or effect.subject, action, effect.reason, group, differences, needs, is_effect=True)
+        )
     return destructive_changes
 
 

@@ -13,6 +13,7 @@ from bevel_tui.deploy.admission.review import refuse_obstacles
 from bevel_tui.deploy.compare import foreign_releases
 from bevel_tui.deploy.compare.step_actions import decide_steps
 from bevel_tui.deploy.decide import loss_gate
+from bevel_tui.deploy.decide.destructive_changes import list_preset_changes
 from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import returning_validators
 from bevel_tui.deploy.install.render_check import render_each_chart
@@ -27,10 +28,10 @@ from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.run_context import Checks, Handoffs, RunContext, Schedule, Tools
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run_charts import report_stand_in_charts
+from bevel_tui.deploy.running.nodes import read_node_effects
 from bevel_tui.deploy.single_node_clusters import lift_budgets
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.ownership import acting_in
-from bevel_tui.platforms.common.version_facts import describe_upgrade
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import HandoffStep, Step
@@ -43,9 +44,6 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     ctx = await _open_context(run, removal_steps, watcher, work)
     for text in loss_gate.describe_kept(run.history.verdicts):
         ctx.emit(Notice(level="warning", text=text))
-    if run.history.former_state is not None:
-        for text in describe_upgrade(run.history.former_state.applied, run.network):
-            ctx.emit(Notice(level="warning", text=text))
     await wait_for_namespaces(ctx)
     ctx.decisions = await decide_steps(ctx, observe_clusters(run))
     await _judge_decisions(run, ctx)
@@ -55,6 +53,11 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     await review_permissions(ctx, ctx.decisions)
     await external_dns_credentials.refuse(ctx)
     await refuse_obstacles(ctx, await render_each_chart(ctx))
+    if run.history.former_state is not None:
+        for effect in run.history.effects:
+            ctx.emit(
+                Notice(level="info" if effect.kind == "note" else "warning", text=str(effect), code=effect.code or None)
+            )
     return ctx
 
 
@@ -62,6 +65,10 @@ async def _judge_decisions(run: Run, ctx: RunContext) -> None:
     """Add the verdicts that depend on what each step does. Raises ApiError."""
     ctx.schedule.returning = await returning_validators.find(run, ctx)
     run.history.verdicts += loss_gate.judge(foreign_releases.list_replacements(ctx))
+    if run.planner is not None:
+        node_effects = await read_node_effects(run, ctx)
+        run.history.effects += tuple(node_effects)
+        run.history.verdicts += loss_gate.judge(list_preset_changes(node_effects, ()), run.options.allow_destructive)
 
 
 async def judge_again(run: Run, ctx: RunContext) -> None:

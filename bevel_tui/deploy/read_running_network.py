@@ -16,7 +16,6 @@ from bevel_tui.network.defaults import is_resolved, resolve_defaults
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
-from bevel_tui.platforms.common import version_facts
 from bevel_tui.records.errors import BevelError
 
 #: seconds for an inventory that may replace example domains
@@ -54,16 +53,6 @@ async def read_running_defaults(network: Network, kubeconfig: str | None = None)
     if is_resolved(network):
         return network
     return resolve_defaults(network, await _read_first_inventory(network, kubeconfig))
-
-
-async def read_version_notes(network: Network, kubeconfig: str | None = None) -> tuple[str, ...]:
-    """Return what to say about the version before a deployment: an upgrade that cannot be undone, and an old version."""
-    if not version_facts.has_releases(network.platform.type):
-        return ()
-    running = await _read_first_inventory(network, kubeconfig)
-    wanted = resolve_defaults(network, running)
-    upgrade = () if running is None else version_facts.describe_upgrade(running, wanted)
-    return (*upgrade, *version_facts.describe_maintenance(wanted))
 
 
 async def read_deployed_network(network: Network, kubeconfig: str | None = None) -> Network | None:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.clusters.interfaces import PlanLike
-from bevel_tui.clusters.state import recorded_state
+from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.other_networks import Planner, find_other_networks
 from bevel_tui.clusters.state.shared_gateways import join_shared_releases, refuse_shared_domains
 from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
@@ -19,11 +19,15 @@ from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.losses import lost_organization_keys, network_state
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
 from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.deploy.running.releases import settle_past
 from bevel_tui.deploy.single_node_clusters import choose_small_sizes
+from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
+from bevel_tui.network.load import parse_stored
 from bevel_tui.plan.build import refuse_new_network
+from bevel_tui.plan.ownership import acting_in
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -78,6 +82,7 @@ def _plan_new_network(run: Run, planner: Planner) -> None:
         refuse_new_network(run.network, has_own_charts=run.options.charts is not None)
     taken_ports = run.shared.taken()
     run.history.new_state = Past.of(run.network, taken_ports)
+    run.history.effects = tuple(list_access_effects(None, run.network))
     # the run began with the plan of a new network, which only changes if other networks use its ports
     plan = planner(run.network, run.history.new_state) if any(taken_ports.values()) else run.plan
     if run.command == "deploy":
@@ -88,8 +93,10 @@ def _plan_new_network(run: Run, planner: Planner) -> None:
 async def _plan_existing_network(run: Run, planner: Planner, former_state: Past) -> None:
     """Plan the changes since `former_state`, and find what they remove or destroy. Raises BevelError."""
     history, allowed = run.history, run.options.allow_destructive
-    history.former_state = former_state
     former_plan = planner(former_state.applied, former_state.after(former_state.applied))
+    if former_state.stage == "begun":
+        former_state = await settle_past(run, former_state, former_plan.steps)
+    history.former_state = former_state
     history.effects = list_effects(former_state, run.network)
     history.former_steps = exclude_clusters(former_plan.steps, run.options.forget_clusters)
     history.losses = await lost_organization_keys.find(run, former_state, former_plan.steps)
@@ -122,10 +129,28 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     if not begins_new_ledger:
         rebuilt_names = moved_names | {loss.organization for loss in replaced_organizations if not loss.is_in_vault}
     replaced_nodes = {step for loss in accepted_losses for step in loss.steps}
-    history.removals = find_removal_steps(former_plan.steps, run.plan.steps, anew=rebuilt_names, nodes=replaced_nodes)
+    former_steps = (*former_plan.steps, *_list_tried_steps(run, planner, former_state, former_plan.steps))
+    history.removals = find_removal_steps(former_steps, run.plan.steps, anew=rebuilt_names, nodes=replaced_nodes)
     history.renamed_clusters = await network_state.list_renamed_clusters(run, former_state)
     if run.command != "check" and not history.renamed_clusters:
         await open_former_clusters(run, former_state, history.removals)
+
+
+def _list_tried_steps(run: Run, planner: Planner, past: Past, former_steps: Iterable[Step]) -> list[Step]:
+    """Return what an incomplete run may have added while it was to remove something, and so kept the earlier Network as `applied`."""
+    inventories = [stored.inventory for stored in run.history.config_maps.values()]
+    text = next((data[inventory.NETWORK_KEY] for data in inventories if recorded_state.LEAVING_KEY in data), None)
+    if text is None:
+        return []
+    tried = parse_stored(text, source=f"the inventory of {run.network.name}")
+    if tried.platform.type != past.founding.platform.type:
+        return []
+    known_ids = {step.id for step in former_steps}
+    return [
+        step
+        for step in planner(tried, past.after(tried)).steps
+        if step.id not in known_ids and set(acting_in(step)) <= run.clusters.keys()
+    ]
 
 
 async def read_stored(run: Run) -> None:

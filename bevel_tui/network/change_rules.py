@@ -1,9 +1,8 @@
-"""Changes of a preset that affect the ledger of a running network.
+"""What a changed preset does to the ledger of a running network, before any release is compared. Pure.
 
-Most changes are harmless: another version is an upgrade, another member an installation. The fields in `TABLE` are
-different. For example, the chain ID is part of the genesis, and an organization's domain is part of certificates and
-of other nodes' peer lists. Such a change needs the user's consent (``--allow-destructive``), and the affected parts
-are created again.
+The fields in `TABLE` are permanent. For example, the chain ID is part of the genesis, and an organization's domain is
+part of certificates and of other nodes' peer lists. Such a change needs the user's consent (``--allow-destructive``), and
+the affected parts are created again. `node_effects` adds what happens to single nodes.
 """
 
 from __future__ import annotations
@@ -11,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
@@ -72,8 +72,8 @@ TABLE: tuple[GenesisField, ...] = (
 
 
 def list_effects(past: Past, wanted: Network) -> tuple[Effect, ...]:
-    """The destructive effects of a change from `past` to `wanted`. Removed releases are not included."""
-    wanted = resolve_defaults(wanted, past.applied, past.founding)
+    """The effects of a change from `past`, which is settled, to `wanted`. Those on single nodes are not included."""
+    wanted = resolve_defaults(wanted, past.deployed, past.founding)
     fixed = tuple(_find_genesis_changes(past.founding, wanted))
     if any(effect.path == "platform.type" for effect in fixed):
         return fixed
@@ -82,6 +82,7 @@ def list_effects(past: Past, wanted: Network) -> tuple[Effect, ...]:
         *fixed,
         *_find_moves(past, wanted),
         *(rules.list_effects(past, wanted) if rules else ()),
+        *list_access_effects(past, wanted),
     )
 
 

@@ -16,6 +16,7 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common import permanent_facts
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import Installed, Stage
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import nodes, p2p_range
 from bevel_tui.platforms.registry import platform
@@ -34,8 +35,8 @@ class Past(permanent_facts.Past):
         return cls(network, network).after(network, taken)
 
     def after(self, network: Network, taken: TakenPorts | None = None) -> Past:
-        """The past after a deployment of `network`. `taken` as in `grown_ports`."""
-        network = resolve_defaults(network, self.applied, self.founding)
+        """The past after a complete deployment of `network`. `taken` as in `grown_ports`."""
+        network = resolve_defaults(network, self.deployed, self.founding)
         history = platform(network.platform.type).history()
         return Past(
             network,
@@ -45,6 +46,22 @@ class Past(permanent_facts.Past):
             history.after(self, network) if history else None,
             None if self.created is None else self.created & {o.name for o in network.organizations},
         )
+
+    def as_begun(self, former: Past | None, *, was_deployed: bool = True) -> Past:
+        """This past as a run stores it before its first step. `former` is the settled past that the run has found.
+
+        `was_deployed` tells whether the releases of `former` were installed, which records of earlier versions do not say.
+        """
+        if former is None or former.founding != self.founding:
+            return replace(self, stage="begun")
+        has_run = was_deployed or former.stage == "complete"
+        return replace(self, stage="begun", completed=former.deployed if has_run else former.completed)
+
+    def settle(self, releases: Mapping[str, Installed], stage: Stage = "settled") -> Past:
+        """The past with what has really happened. `releases` are those of its plan, by step id."""
+        past = replace(self, stage=stage, completed=None if stage == "complete" else self.completed)
+        history = platform(self.founding.platform.type).history()
+        return replace(past, ledger=history.settle(past, releases)) if history else past
 
     def _as_joined(self, organization: Organization) -> Organization:
         """The organization as it was when it joined. If it has moved since, its nodes joined anew in the new place."""
@@ -78,7 +95,7 @@ def resolve_network(network: Network, past: Past | None) -> Network:
     """The network as the planners need it: with the defaults and the exposure that follow from its past, if it has one."""
     if past is None:
         return resolve_defaults(network)
-    return resolve_exposure(resolve_defaults(network, past.applied, past.founding), past)
+    return resolve_exposure(resolve_defaults(network, past.deployed, past.founding), past)
 
 
 def resolve_exposure(network: Network, past: Past) -> Network:
@@ -132,6 +149,9 @@ def grown_ports(
 
 #: entry with the organizations whose keys exist
 CREATED_KEY = "created.json"
+#: entries with `Past.stage` and `Past.completed`. Earlier versions stored only what they had planned
+STAGE_KEY, COMPLETED_KEY = "stage", "completed.yaml"
+_STAGES: Mapping[str, Stage] = {"settled": "settled", "complete": "complete"}
 #: entries that format version 1 has for every platform
 _EMPTY = {"channels.json": "{}", "consenters.json": "{}", "updates.json": "[]", "validators": "0"}
 
@@ -152,6 +172,8 @@ def to_data(past: Past) -> dict[str, str]:
         "organizations.json": _to_json(organizations),
         "ports.json": _to_json(ports),
         **({} if past.created is None else {CREATED_KEY: _to_json(sorted(past.created))}),
+        STAGE_KEY: past.stage,
+        **({} if past.completed is None else {COMPLETED_KEY: dump_record(past.completed)}),
         **_EMPTY,
         **(history.to_data(past.ledger) if history and past.ledger is not None else {}),
     }
@@ -169,6 +191,7 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
         ports[cluster, namespace, release] = int(port)
     organizations = json.loads(data.get("organizations.json") or "{}")
     history = platform(founding.platform.type).history()
+    completed = parse_stored(data[COMPLETED_KEY], source=COMPLETED_KEY) if COMPLETED_KEY in data else None
     return Past(
         resolve_defaults(applied or founding, founding, founding),
         founding,
@@ -176,6 +199,8 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
         ports,
         history.of_data(data, founding) if history else None,
         frozenset(map(str, json.loads(data[CREATED_KEY]))) if CREATED_KEY in data else None,
+        _STAGES.get(data.get(STAGE_KEY, ""), "begun"),
+        completed and resolve_defaults(completed, founding, founding),
     )
 
 

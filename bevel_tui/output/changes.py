@@ -7,30 +7,43 @@ import json
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from bevel_tui.views.effects import list_effect_lines
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
-    from bevel_tui.deploy.plan_diff import Change
+    from bevel_tui.deploy.plan_diff import Change, Difference, Preview
 
 _TITLES = {"add": "To add", "change": "To change", "remove": "To remove", "refuse": "Refused"}
 #: the most values that are shown for a step; the others are counted
 SHOWN = 20
 
 
-def to_json(network: str, changes: Sequence[Change]) -> str:
-    """A document with all changes: group, cause and values. `needs` lists the names that --allow-destructive must have."""
-    rows = [dataclasses.asdict(change) for change in changes]
-    return json.dumps({"network": network, "changes": rows}, indent=2)
+def to_json(network: str, preview: Preview) -> str:
+    """A document with all effects and changes. `needs` lists the names that --allow-destructive must have."""
+    effects = [
+        {
+            "code": each.code,
+            "kind": each.kind,
+            "subject": each.subject or each.path,
+            "consent": each.name,
+            "text": str(each),
+        }
+        for each in preview.effects
+    ]
+    rows = [dataclasses.asdict(change) for change in preview.changes]
+    return json.dumps({"network": network, "effects": effects, "changes": rows}, indent=2)
 
 
-def text(network: str, changes: Sequence[Change]) -> str:
-    """The changes in groups, a line for each step, with the values that differ below."""
-    if not changes:
+def text(network: str, preview: Preview) -> str:
+    """The effects, then the changes in groups: a line for each step, with the values that differ below."""
+    if not preview.changes:
         return f"Network {network} matches its preset. Nothing would change.\n"
-    return "\n".join(clean(line) for line in _change_lines(changes)) + "\n"
+    lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
+    return "\n".join(clean(line) for line in lines) + "\n"
 
 
 def _change_lines(changes: Sequence[Change]) -> Iterator[str]:
+    shown_at: dict[tuple[Difference, ...], str] = {}
     for group, title in _TITLES.items():
         changes_in_group = [change for change in changes if change.group == group]
         if not changes_in_group:
@@ -39,10 +52,13 @@ def _change_lines(changes: Sequence[Change]) -> Iterator[str]:
         width = max(len(change.action) for change in changes_in_group)
         for change in changes_in_group:
             yield f"  {change.action:<{width}}  {change.step}: {change.cause}"
-            for difference in change.differences[:SHOWN]:
-                yield f"  {'':<{width}}    {difference}"
-            if len(change.differences) > SHOWN:
-                yield f"  {'':<{width}}    and {len(change.differences) - SHOWN} more values"
+            if change.differences and change.differences in shown_at:
+                yield f"  {'':<{width}}    the same values as {shown_at[change.differences]}"
+            else:
+                shown_at[change.differences] = change.step
+                yield from (f"  {'':<{width}}    {difference}" for difference in change.differences[:SHOWN])
+                if len(change.differences) > SHOWN:
+                    yield f"  {'':<{width}}    and {len(change.differences) - SHOWN} more values"
             if change.needs:
                 yield f"  {'':<{width}}    needs --allow-destructive {change.needs}"
     numbers = {group: sum(c.group == group for c in changes) for group in ("add", "change", "remove")}

@@ -1,6 +1,6 @@
-"""What a deployment would change in a running network, in the user's words: first in the preset, then in the clusters.
+"""What a deployment would change in a running network, in the user's words: in the preset, on the ledger, and in the clusters.
 
-`api.changes` lists steps. A user thinks of organizations, channels and nodes, so the steps are grouped by their owner.
+The changes of `api.preview` are steps. A user thinks of organizations, channels and nodes, so the steps are grouped by their owner.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.views.effects import list_signed_effects
 from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import Line, few
 from bevel_tui.views.text_width import Canvas
@@ -22,10 +23,10 @@ from bevel_tui.wizard.answers import Draft
 from bevel_tui.wizard.proposals import role_field
 
 if TYPE_CHECKING:
-    from bevel_tui.deploy.plan_diff import Change
+    from bevel_tui.deploy.plan_diff import Change, Preview
     from bevel_tui.network.model import Network
 
-_STYLES = {"+": "green", "~": "yellow", "-": "bold red", "✗": "bold red"}
+_STYLES = {"+": "green", "~": "yellow", "-": "bold red", "✗": "bold red", "!": "bold yellow", "•": ""}
 #: what steps other than releases change
 _OTHER_STEPS = {
     "dns": "DNS records",
@@ -50,39 +51,42 @@ class Comparison:
 
     network: Network
     deployed: Network | None
-    changes: Sequence[Change]
+    preview: Preview
 
     @property
     def needed_names(self) -> tuple[str, ...]:
         """The names that the user must type, because the deployment destroys their data."""
-        return tuple(dict.fromkeys(change.needs for change in self.changes if change.needs))
+        return tuple(dict.fromkeys(change.needs for change in self.preview.changes if change.needs))
 
     @property
     def is_refused(self) -> bool:
         """Whether no consent can make the deployment possible."""
-        return any(change.group == "refuse" and not change.needs for change in self.changes)
+        return any(change.group == "refuse" and not change.needs for change in self.preview.changes)
 
 
 def draw_comparison(comparison: Comparison, canvas: Canvas, *, brief: bool = False) -> list[Line]:
-    """The differences as lines. `brief` leaves out those of the preset."""
+    """The effects and the differences as lines. `brief` has only the differences that lose or block something."""
     preset_rows = (
         [] if brief or comparison.deployed is None else list_preset_changes(comparison.deployed, comparison.network)
     )
     cluster_rows = list_cluster_changes(comparison)
-    if not preset_rows and not cluster_rows:
+    if not preset_rows and not comparison.preview.changes:
         return wrap(
             canvas, ("✓ ", "green"), f"Network {comparison.network.name} is running as described. Nothing would change."
         )
-    width = min(canvas.width // 3, max(len(row.subject) for row in (*preset_rows, *cluster_rows)))
-    lines: list[Line] = []
+    lines: list[Line] = [] if brief else [(("Effects", "bold"),)]
+    for sign, sentence in list_signed_effects(comparison.preview):
+        lines += wrap(canvas, (f"{sign} ", _STYLES[sign]), sentence, hang=2)
+    if brief:
+        cluster_rows = [row for row in cluster_rows if row.sign in "-✗"]
+    width = min(canvas.width // 3, max((len(row.subject) for row in (*preset_rows, *cluster_rows)), default=0))
     for title, rows in (("In the preset", preset_rows), ("In the clusters", cluster_rows)):
-        lines += [((title, "bold"),)] if rows and not brief else []
+        lines += [(), ((title, "bold"),)] if rows and not brief else []
         for row in rows:
             lines += wrap(
                 canvas, (f"{row.sign} {row.subject:<{width}}", _STYLES[row.sign]), f"  {row.text}", hang=width + 4
             )
-        lines += [()] if rows and not brief else []
-    return [*lines, (("Everything else stays as it is.", "dim"),)]
+    return [*lines, *([] if brief else [()]), (("Everything else stays as it is.", "dim"),)]
 
 
 def list_preset_changes(before: Network, after: Network) -> list[Row]:
@@ -162,7 +166,8 @@ def list_cluster_changes(comparison: Comparison) -> list[Row]:
     owners = {f"{step.cluster}/{step.namespace}": step.organization for step in steps.values() if step.organization}
     rows = []
     groups: dict[tuple[str, str, str], list[tuple[Step | None, Change]]] = {}
-    for change in comparison.changes:
+    changes = [change for change in comparison.preview.changes if not change.is_effect]
+    for change in changes:
         step = steps.get(change.step)
         if change.group == "refuse":
             rows.append(
@@ -184,8 +189,8 @@ def list_cluster_changes(comparison: Comparison) -> list[Row]:
     for (sign, owner, verb), members in sorted(groups.items(), key=lambda item: "-+~".index(item[0][0])):
         names = _name_members(members)
         loss = "; deletes the volumes, keys and ledger data" if any(change.needs for _, change in members) else ""
-        rows.append(Row(sign, owner, f"{verb} {few(names, len(names) if verb == 'restarts' else 4)}{loss}"))
-    if comparison.changes and not rows:
+        rows.append(Row(sign, owner, f"{verb} {few(names, 4)}{loss}"))
+    if changes and not rows:
         return [Row("~", "clusters", "exchange public certificates and addresses")]
     return rows
 
@@ -196,7 +201,7 @@ def _name_change(step: Step | None, change: Change) -> tuple[str, str]:
         return "+", "installs"
     if change.group == "remove":
         return ("-", "removes") if change.needs or step is not None else ("~", "cleans up")
-    return "~", "restarts" if _is_node(step) and change.action == "upgrade" else "updates"
+    return "~", "updates"
 
 
 def _is_node(step: Step | None) -> bool:

@@ -23,9 +23,6 @@ CLIQUE = ("platform.consensus", "clique")
         ("24.3.0", "24.3.0", "24.1.0", "The earliest supported version is 24.3.0"),
         ("23.10.2", "23.10.2", "22.10.2", "Use 23.10.0 or later"),
         ("22.10.2", "22.10.2", "26.2.0", None),  # its nodes never started
-        ("23.10.2", "26.8.0", "23.10.2", "cannot read the data"),
-        ("24.3.0", "24.5.1", "24.5.0", "cannot read the data"),
-        ("26.8.0", "26.10.2", "26.9.0", "cannot read the data"),
         ("24.3.0", "24.9.1", "24.5.1", None),
         ("23.10.2", "25.12.0", "26.2.0", "Use 26.6.0 or later"),
         ("26.1.0", "26.1.0", "26.2.0", None),

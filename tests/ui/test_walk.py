@@ -94,7 +94,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.presses("ctrl+n")
         await ann.looks("changes", "+ channel claims", "+ organization insurer")
         await ann.presses("ctrl+n")
-        await ann.looks("changes-asked", "installs insurer-ca")
+        await ann.looks("changes-asked", "insurer-ca of insurer is added")
         assert "handoff" not in picture(app)
         await ann.presses("d")
         await ann.waits_for_run(2)

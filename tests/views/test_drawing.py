@@ -6,7 +6,7 @@ import pytest
 from rich.cells import cell_len
 
 from bevel_tui import api
-from bevel_tui.deploy.plan_diff import Change
+from bevel_tui.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone
 from bevel_tui.views.drawing import ClusterBox, Drawing, Node, OrganizationBox, Part, Phase, draw, name_role
@@ -138,7 +138,7 @@ def test_changes_are_named_as_the_user_made_them() -> None:
     assert rows.keys() == {("+", "channel channel"), ("~", "carrier: peers"), ("~", "dns.mode")}
     assert rows["~", "dns.mode"] == "manual → external-dns"
     changes = [Change("west/carrier-net/peer0", "upgrade", ""), Change("west/carrier-net/peer6", "install", "", "add")]
-    assert [tuple(row) for row in list_cluster_changes(Comparison(after_change, before, changes))] == [
+    assert [tuple(row) for row in list_cluster_changes(Comparison(after_change, before, Preview(changes=changes)))] == [
         ("+", "carrier", "installs peer6"),
-        ("~", "carrier", "restarts peer0"),
+        ("~", "carrier", "updates peer0"),
     ]

@@ -180,7 +180,7 @@ def resolve_recorded(network: Network, past: Past | None, stored: Mapping[str, S
     Raises BevelError for an unreadable inventory.
     """
     if past is not None:
-        return resolve_defaults(network, past.applied, past.founding)
+        return resolve_defaults(network, past.deployed, past.founding)
     inventories = _select_latest((history.inventory, history.inventory_backup) for history in stored.values())
     return resolve_defaults(network, _find_applied_network(network.name, inventories))
 

@@ -24,7 +24,7 @@ from bevel_tui.deploy.install.handoff_step import source_object
 from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
-from bevel_tui.network.history import Past, to_data
+from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
@@ -156,7 +156,9 @@ def _recorded_state_for(past: Past | None, receivers: set[str]) -> dict[str, str
     founders = {organization.name for organization in past.founding.organizations}
     history = platform(past.founding.platform.type).history()
     grew = history is not None and history.grew(past)
-    return to_data(past) if grew or not receivers <= founders else {}
+    # how far this operator's deployment has come says nothing about the receivers' clusters
+    shared = {key: text for key, text in to_data(past).items() if key not in (STAGE_KEY, COMPLETED_KEY)}
+    return shared if grew or not receivers <= founders else {}
 
 
 def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:

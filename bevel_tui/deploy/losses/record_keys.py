@@ -14,6 +14,7 @@ from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.losses.lost_organization_keys import has_keys
 from bevel_tui.deploy.losses.network_state import list_own_organizations
 from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.deploy.running import stages
 from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.network.model import Organization
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -39,7 +40,7 @@ async def read_before_changes(run: Run, *, is_changing: bool) -> None:
 
 
 async def write_after_changes(run: Run, *, is_complete: bool) -> None:
-    """Record the organizations that have their keys now, and their fingerprints if all steps are complete.
+    """Record what has happened, the organizations that have their keys now, and their fingerprints if all steps are complete.
 
     Errors are ignored: the next run records the same.
     """
@@ -47,6 +48,7 @@ async def write_after_changes(run: Run, *, is_complete: bool) -> None:
     former = (history.new_state, history.fingerprints)
     with contextlib.suppress(ApiError, BevelError):
         await _read_created(run)
+        await stages.end_changes(run, is_complete=is_complete)
         if is_complete:
             await _read_fingerprints(run)
             await gather_all(_mark_data(run, organization) for organization in list_own_organizations(run))

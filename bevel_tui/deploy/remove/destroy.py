@@ -43,6 +43,7 @@ from bevel_tui.deploy.run.network_leases import hold_leases
 from bevel_tui.deploy.run.network_records import records_id, refuse_changed_records
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.deploy.running.stages import settle_before_removal
 from bevel_tui.helm.driver import HelmDriver, Operation, Outcome
 from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.kube.guarded_client import may_identify_ledger
@@ -98,6 +99,8 @@ async def destroy_body(run: Run) -> bool:
         for text in loss_gate.describe_kept(verdict for verdict in run.history.verdicts if verdict not in verdicts):
             run.emit(Notice(level="warning", text=text))
         kept_ids = loss_gate.list_kept_steps(run.history.verdicts)
+        if not purge:
+            await settle_before_removal(run)
         await Removal(run, driver, installed_releases, run.history.permit).carry_out(order, removal_needs(steps))
         if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
             emptied = [name for name in inventories if records_id(name) not in kept_ids]

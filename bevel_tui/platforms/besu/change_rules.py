@@ -1,6 +1,6 @@
-"""Changes that a running Besu network does not support: those of all Ethereum ledgers, its genesis, its validators, and some versions. Pure.
+"""What changes do to a running Besu network: those of all Ethereum ledgers, its genesis, its validators, and some versions. Pure.
 
-Nodes do not start with a version that cannot read their data. [besu: CHANGELOG.md]
+`data_versions` judges whether a version can read the data. [besu: CHANGELOG.md]
 """
 
 from __future__ import annotations
@@ -11,15 +11,16 @@ from bevel_tui.platforms.besu.versions import has_change, read_settings, read_ve
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.supported_node_versions import format_version
-from bevel_tui.platforms.common.version_facts import find_conversion, read_since
+from bevel_tui.platforms.common.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import count_validators
-from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.platforms.ethereum.history import count_voting
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
-from bevel_tui.records.effects import GENESIS, Effect, format_value
+from bevel_tui.records.effects import GENESIS, Effect, format_value, make_effect
 from bevel_tui.records.network import Network
 
+#: the value for ``--allow-destructive`` that overrules the recorded validators
+VALIDATORS = "validators"
 _VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while they run"
 
 
@@ -27,8 +28,9 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """The effects for all Ethereum ledgers, and those of Besu's own settings."""
     yield from change_rules.list_effects(past, wanted)
     yield from _find_genesis_changes(read_settings(past.founding), read_settings(wanted))
-    yield from _find_missing_majority(past.applied, wanted)
-    old_tag, new_tag = read_settings(past.applied).version, read_settings(wanted).version
+    yield from _find_missing_majority(past, wanted)
+    yield from _find_allowlist_change(past, wanted)
+    old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
     if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):
         yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
@@ -36,22 +38,30 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
 
 def bound(past: Past, organization: str) -> str | None:
     """An organization with validators cannot move, because its nodes would be removed before the new ones are voted in."""
-    has_validators = any(o.name == organization and besu_roles(o).validators for o in past.applied.organizations)
-    return f"{organization} has validators: {_VOTE_OUT_FIRST}" if has_validators else None
+    return f"{organization} has validators: {_VOTE_OUT_FIRST}" if organization in count_voting(past) else None
 
 
-def _find_missing_majority(applied: Network, wanted: Network) -> Iterator[Effect]:
+def _find_missing_majority(past: Past, wanted: Network) -> Iterator[Effect]:
     """An organization that has left the preset casts no votes, and a removal needs more than half of the validators."""
-    staying = {organization.name for organization in wanted.organizations}
-    leaving = {o.name: besu_roles(o).validators for o in applied.organizations if o.name not in staying}
-    total, names = count_validators(applied), ", ".join(name for name, count in leaving.items() if count)
-    remaining = total - sum(leaving.values())
+    staying, voting = {organization.name for organization in wanted.organizations}, count_voting(past)
+    names = ", ".join(name for name in voting if name not in staying)
+    total, remaining = sum(voting.values()), sum(count for name, count in voting.items() if name in staying)
     # without the founder, the ledger begins again
-    if names and founder(applied).name in staying and remaining * 2 <= total:
+    if names and founder(past.applied).name in staying and remaining * 2 <= total:
         reason = (
-            f"the other {remaining} of {total} validators are too few to vote out those of {names}: {_VOTE_OUT_FIRST}"
+            f"the other {remaining} of {total} validators are too few to vote out those of {names}, so the ledger would "
+            f"stop: {_VOTE_OUT_FIRST}"
         )
-        yield Effect("organizations", names, "removed", "never", "", reason)
+        yield Effect("organizations", names, "removed", "risk", VALIDATORS, reason, "too-few-voters", names)
+
+
+def _find_allowlist_change(past: Past, wanted: Network) -> Iterator[Effect]:
+    had_list = any(read_settings(network).node_allowlist for network in (past.deployed, past.applied))
+    if had_list and not read_settings(wanted).node_allowlist:
+        sentence = "the allowlist ends: every node that reaches a gateway can connect and read the ledger"
+        yield make_effect("allowlist-ends", wanted.name, sentence, "warning")
+    elif read_settings(wanted).node_allowlist and not read_settings(past.deployed).node_allowlist:
+        yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset lose their connections")
 
 
 def _find_genesis_changes(founding: Besu, wanted: Besu) -> Iterator[Effect]:
@@ -74,13 +84,11 @@ def _describe_genesis(besu: Besu) -> dict[str, str]:
 def _find_version_obstacle(past: Past, wanted: Network) -> str | None:
     """The reason why the running nodes cannot change to a version, or None."""
     # nodes that never started have no data
-    started = [read_version(network) for network in (past.founding, past.applied) if find_refusal(network) is None]
+    started = [read_version(network) for network in (past.founding, past.deployed) if find_refusal(network) is None]
     new = read_version(wanted)
     if not started or new is None:
         return None
     founded, old = started[0], started[-1]
-    if conversion := find_conversion("besu", new, old):
-        return conversion
     if has_change(founded, "bonsai_default") and not has_change(new, "bonsai_default"):
         return (
             "the nodes store their data in the Bonsai format, but this version expects Forest, so they would not start. "

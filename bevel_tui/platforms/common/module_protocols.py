@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.log_pattern import LogPattern
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
-    from bevel_tui.platforms.common.permanent_facts import Past
+    from bevel_tui.platforms.common.permanent_facts import Installed, Past
     from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
     from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
@@ -74,6 +74,10 @@ class History(Protocol):
         """The ledger's history after `network` has been applied. It becomes `Past.ledger`."""
         ...
 
+    def settle(self, past: Past, releases: Mapping[str, Installed]) -> Any:
+        """The history with what has really happened. `releases` are those that the plan of `past` has, by step id."""
+        ...
+
     def grew(self, past: Past) -> bool:
         """Whether a member needs the recorded past, because the preset alone is not sufficient."""
         ...
@@ -91,7 +95,7 @@ class ChangeRules(Protocol):
     """Module `change_rules`: changes that a running ledger does not support. Pure."""
 
     def list_effects(self, past: Past, wanted: Network) -> Iterator[Effect]:
-        """The data that a change from `past` to `wanted` would destroy."""
+        """What a change from `past` to `wanted` does to the ledger."""
         ...
 
     def bound(self, past: Past, organization: str) -> str | None:

@@ -25,7 +25,8 @@ def _load_facts() -> dict[str, Any]:
     return tomllib.loads(Path(__file__).with_name("versions.toml").read_text(encoding="utf-8"))
 
 
-def _split_version(text: str) -> Version:
+def split_version(text: str) -> Version:
+    """The numbers of a version in the file."""
     return tuple(map(int, text.split(".")))
 
 
@@ -51,42 +52,27 @@ def read_image(name: str) -> str:
 @cache
 def read_since(platform: str, change: str) -> Version:
     """The first version with a change."""
-    return _split_version(_load_facts()[platform]["since"][change])
+    return split_version(_load_facts()[platform]["since"][change])
 
 
 @cache
 def read_limits(platform: str) -> tuple[Limit, ...]:
     """The first and last versions that can start."""
     return tuple(
-        Limit(limit["side"], _split_version(limit["version"]), limit["reason"], limit.get("only_with"))
+        Limit(limit["side"], split_version(limit["version"]), limit["reason"], limit.get("only_with"))
         for limit in _load_facts()[platform].get("limits", ())
     )
 
 
-def find_conversion(platform: str, older: Version | None, newer: Version | None) -> str | None:
-    """Why `older` cannot read the data of `newer`. None if it can, or if a version is unknown."""
-    facts = _load_facts().get(platform, {})
-    for step in facts.get("no_way_back", ()):
-        if older is not None and newer is not None and older < _split_version(step["version"]) <= newer:
-            return f"{facts['title']} {step['version']} and later {step['reason']}, so earlier versions cannot read the data"
-    return None
-
-
-def describe_upgrade(running: Network, wanted: Network) -> Iterator[str]:
-    """A warning if the change of the version cannot be undone. Both networks are resolved."""
-    old_tag, new_tag = _read_tag(running), _read_tag(wanted)
-    reason = find_conversion(wanted.platform.type, parse_version(old_tag), parse_version(new_tag))
-    if reason is not None and running.platform.type == wanted.platform.type:
-        yield (
-            f"The upgrade from {old_tag} to {new_tag} cannot be undone: {reason}. "
-            "Only a backup with volumes leads back (bevel-tui backup --help)."
-        )
+def read_programs() -> list[dict[str, Any]]:
+    """The programs that keep data in volumes, for `data_versions`."""
+    return list(_load_facts()["programs"])
 
 
 def describe_maintenance(network: Network) -> Iterator[str]:
     """A note if the makers no longer maintain the version of a resolved network."""
     facts, tag = _load_facts().get(network.platform.type, {}), _read_tag(network)
-    version, maintained = parse_version(tag), [_split_version(text) for text in facts.get("maintained", ())]
+    version, maintained = parse_version(tag), [split_version(text) for text in facts.get("maintained", ())]
     if version is None or not maintained:
         return
     same_line = [release for release in maintained if release[:2] == version[:2]]

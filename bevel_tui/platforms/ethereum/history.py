@@ -1,26 +1,31 @@
-"""The history of a running Besu or GoQuorum network: the largest numbers of validators that its organizations have had."""
+"""The history of a running Besu or GoQuorum network: how many validators its organizations have, and have had."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.permanent_facts import Installed, Past
+from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.records.network import Network
 
-_VOTERS_KEY = "voters.json"
+_VOTERS_KEY, _VOTING_KEY = "voters.json", "voting.json"
+#: the release that publishes an organization's validators. Nobody can vote for them before it has succeeded
+ANNOUNCEMENT = "announce-validators"
 
 
 @dataclass(frozen=True, slots=True)
 class MostValidators:
-    """The founder's largest number, and the result of `list_voters`."""
+    """The founder's largest number, and the result of `list_voters`. `voting` is the result of `count_voting` while a
+    deployment is incomplete."""
 
     of_founder: int = 0
     voters: Mapping[str, int] = field(default_factory=dict)
+    voting: Mapping[str, int] | None = None
 
 
 def _read(past: Past | None) -> MostValidators:
@@ -56,9 +61,40 @@ def list_voters(past: Past | None, network: Network) -> dict[str, int]:
     return {name: count for name, count in counts.items() if count}
 
 
+def count_voting(past: Past) -> Mapping[str, int]:
+    """The most validators of each organization that the ledger may have now."""
+    recorded = _read(past).voting
+    return _count_wanted(past.applied) if recorded is None or past.stage == "complete" else recorded
+
+
+def _count_wanted(network: Network) -> dict[str, int]:
+    counts = {o.name: ethereum_roles(network, o).validators for o in network.organizations}
+    return {name: count for name, count in counts.items() if count}
+
+
 def after(past: Past, network: Network) -> MostValidators:
-    """The ledger's history after `network` has been applied."""
-    return MostValidators(max(most_validators(past), validators_of(network)), list_voters(past, network))
+    """The ledger's history for a deployment of `network`. A plan changes no vote."""
+    is_new = past.ledger is None and past.applied is past.founding
+    voting = {founder(network).name: validators_of(network)} if is_new else count_voting(past)
+    return MostValidators(
+        max(most_validators(past), validators_of(network)),
+        list_voters(past, network),
+        None if voting == _count_wanted(network) else voting,
+    )
+
+
+def settle(past: Past, releases: Mapping[str, Installed]) -> MostValidators:
+    """The history with the validators that may have been voted in. Those that were to leave count until all has succeeded."""
+    ledger, wanted = _read(past), _count_wanted(past.applied)
+    if ledger.voting is None or past.stage == "complete":
+        return replace(ledger, voting=None)
+    voting = dict(ledger.voting)
+    for organization in past.applied.organizations:
+        step = release_id(organization.cluster, namespace_of(past.applied, organization), ANNOUNCEMENT)
+        is_unannounced = organization.managed and step in releases and releases[step].progress != "done"
+        if organization.name in wanted and not is_unannounced:
+            voting[organization.name] = max(wanted[organization.name], voting.get(organization.name, 0))
+    return replace(ledger, voting=voting)
 
 
 def grew(past: Past) -> bool:
@@ -68,11 +104,19 @@ def grew(past: Past) -> bool:
 
 def to_data(ledger: MostValidators) -> dict[str, str]:
     """Convert the history to entries of a ConfigMap."""
-    voters = {_VOTERS_KEY: json.dumps(ledger.voters, sort_keys=True)} if ledger.voters else {}
-    return {"validators": str(ledger.of_founder), **voters}
+    data = {"validators": str(ledger.of_founder)}
+    if ledger.voters:
+        data[_VOTERS_KEY] = json.dumps(ledger.voters, sort_keys=True)
+    if ledger.voting is not None:
+        data[_VOTING_KEY] = json.dumps(ledger.voting, sort_keys=True)
+    return data
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> MostValidators:
     """Read the history from these entries. Raises ValueError or TypeError for invalid data."""
-    voters = dict(json.loads(data.get(_VOTERS_KEY) or "{}"))
-    return MostValidators(int(data.get("validators") or 0), {str(name): int(count) for name, count in voters.items()})
+    voting = _read_counts(data[_VOTING_KEY]) if _VOTING_KEY in data else None
+    return MostValidators(int(data.get("validators") or 0), _read_counts(data.get(_VOTERS_KEY) or "{}"), voting)
+
+
+def _read_counts(text: str) -> dict[str, int]:
+    return {str(name): int(count) for name, count in dict(json.loads(text)).items()}

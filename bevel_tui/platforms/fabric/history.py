@@ -7,7 +7,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import Installed, Past
 from bevel_tui.platforms.fabric.channel_members import Update, list_orderers, plan_member_updates, plan_orderer_updates
 from bevel_tui.platforms.fabric.definitions.sequences import Sequences, SequencesByPlace, record_sequences
 from bevel_tui.platforms.fabric.names import channels
@@ -40,6 +40,11 @@ def after(past: Past, network: Network) -> Channels:
     updates, _ = plan_member_updates(network, participants, old_channels.updates)
     updates, _ = plan_orderer_updates(network, consenters, updates)
     return Channels(participants, consenters, updates, record_sequences(old_channels.sequences, past.applied, network))
+
+
+def settle(past: Past, releases: Mapping[str, Installed]) -> Channels:
+    """The history, in which every planned update counts as made."""
+    return channels_of(past)
 
 
 def grew(past: Past) -> bool:

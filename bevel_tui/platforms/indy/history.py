@@ -10,7 +10,7 @@ import json
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import Installed, Past
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import p2p_ports, p2p_range
 from bevel_tui.records.network import Network
@@ -40,6 +40,11 @@ def after(past: Past, network: Network) -> PortMap:
             port += 1
         ports[node] = port
     return ports
+
+
+def settle(past: Past, releases: Mapping[str, Installed]) -> object:
+    """A port stays reserved, whether or not its node has started."""
+    return past.ledger
 
 
 def grew(past: Past) -> bool:

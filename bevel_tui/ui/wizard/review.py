@@ -176,14 +176,14 @@ class ReviewScreen(StepScreen):
         result: Comparison | BevelError
         try:
             await asyncio.to_thread(api.prepare)
-            changes = await api.changes(target, api.RunOptions(kubeconfig=kubeconfig, journal=False))
+            preview = await api.preview(target, api.RunOptions(kubeconfig=kubeconfig, journal=False))
         except BevelError as error:
             result = error
         else:
             deployed = None
             with suppress(BevelError):  # the changes in the clusters are complete without the stored preset
                 deployed = await read_deployed(target, kubeconfig=kubeconfig)
-            result = Comparison(target, deployed, changes)
+            result = Comparison(target, deployed, preview)
         if network == self._compared:
             self._comparison = result
             self._show_view()

@@ -72,7 +72,7 @@ def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
 @pytest.mark.parametrize(("counts", "is_refused"), [((2, 2), True), ((3, 1), False), ((2, 0), False)])
 def test_an_organization_leaves_only_if_a_majority_stays(counts: tuple[int, int], is_refused: bool) -> None:
     found = list_effects(Past.of(consortium(*counts)), consortium(counts[0]))
-    assert [effect.kind for effect in found] == ["never"] * is_refused
+    assert [effect.kind for effect in found] == ["risk"] * is_refused
 
 
 @pytest.mark.parametrize(

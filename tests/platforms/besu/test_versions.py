@@ -129,9 +129,3 @@ def test_only_an_old_version_gets_a_note(settings: Any, named_version: str | Non
     assert [named_version is not None and named_version in note.partition(")")[2] for note in notes] == [True] * bool(
         named_version
     )
-
-
-@pytest.mark.parametrize(("running", "warnings"), [("23.10.2", 1), ("24.5.1", 0)])
-def test_an_upgrade_that_converts_data_gets_a_warning(running: str, warnings: int) -> None:
-    networks = (resolve_defaults(besu(platform={"version": version})) for version in (running, "26.8.0"))
-    assert len(list(version_facts.describe_upgrade(*networks))) == warnings

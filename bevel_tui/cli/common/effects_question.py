@@ -1,0 +1,78 @@
+"""The question before a deployment: it shows the effects that the gate has judged, and is not asked about a refused one."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from bevel_tui import api
+from bevel_tui.cli.common.confirmation import confirm
+from bevel_tui.records.errors import BevelError, Code, ExitCode
+
+if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.deploy.plan_diff import Change
+    from bevel_tui.network.model import Network
+
+
+async def confirm_effects(
+    question: str, network: Network, options: RunOptions, *, notes: Sequence[str] = (), remedy: str | None = None
+) -> None:
+    """Show what a deployment would do, and ask. Raises BevelError as `confirm` and `api.preview` do, and for a refusal."""
+    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.views.effects import list_effect_lines
+
+    if sys.stdin.isatty() and sys.stderr.isatty():
+        paper = Paper(sys.stderr)
+        paper.line(f"Comparing network {network.name} with what runs...")
+        preview = await api.preview(network, options)
+        for line in list_effect_lines(preview):
+            paper.line(f"  {line}")
+        judge_changes(preview.changes, exit_code=False)
+        notes = (*notes, *preview.notes)
+    confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
+
+
+def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
+    """Return the exit code for printed changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
+
+    Records alone prove no loss if they do not identify these clusters, because somebody may have copied them. Without
+    `exit_code`, that is a warning.
+    """
+    if remedy := " ".join(dict.fromkeys(change.remedy for change in changes if change.remedy)):
+        refusal = BevelError(
+            Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
+        )
+        if exit_code or not all(change.is_presumed for change in changes if change.remedy):
+            raise refusal
+        from bevel_tui.output import errors
+
+        errors.show(refusal, is_warning=True)
+    _refuse_destructive(changes)
+    if codes := ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle)):
+        raise BevelError(Code.NOT_ADMITTED, f"The clusters would refuse a part of this deployment ({codes}).")
+    return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
+
+
+def _refuse_destructive(changes: Sequence[Change]) -> None:
+    """Raises BevelError(DESTRUCTIVE) for changes of the preset that a deployment refuses."""
+    needed = list(dict.fromkeys(change.needs for change in changes if change.needs))
+    hopeless = [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]
+    if not needed and not hopeless:
+        return
+    if hopeless:
+        from bevel_tui.deploy.decide.loss_gate import IMPOSSIBLE
+
+        raise BevelError(
+            Code.DESTRUCTIVE,
+            "This deployment is blocked because the change cannot be applied to a running network.",
+            details=tuple(f"{change.step}: {change.cause}" for change in hopeless),
+            remedy=IMPOSSIBLE,
+        )
+    flags = " ".join(f"--allow-destructive {name}" for name in needed)
+    raise BevelError(
+        Code.DESTRUCTIVE,
+        "This deployment is blocked because it would delete network data or stop a part of the ledger.",
+        remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
+    )

@@ -1,0 +1,101 @@
+"""The effects of a run on single nodes, from what each step has decided and from the nodes' volumes. Only reads.
+
+A run without changes reads nothing here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from bevel_tui.clusters.state.volume_marks import Images
+from bevel_tui.deploy.decide.decision import Decision
+from bevel_tui.deploy.decide.obsolete_releases import PREFIX
+from bevel_tui.deploy.run.run_context import RunContext
+from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.deploy.running.volumes import NodeVolume, plan_images, presume_mark, read_volumes
+from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
+from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
+
+
+async def read_node_effects(run: Run, ctx: RunContext) -> list[Effect]:
+    """Return what happens to nodes and gateways. Raises BevelError."""
+    past = run.history.former_state
+    roles = {**(find_roles(past.applied) if past else {}), **find_roles(run.network)}
+    rebuilt_ids = {step.id.removeprefix(PREFIX) for step in run.history.removals.early}
+    removed = [step for step in _select_releases(ctx.schedule.removals) if step.id.removeprefix(PREFIX) in roles]
+    changed = [step for step in list_changed_releases(ctx) if step.id in roles]
+    volumes = await read_volumes(run, [*(step for step in changed if step.id not in rebuilt_ids), *removed])
+    former_steps = {step.id: step for step in run.history.former_steps}
+    nodes = []
+    for step in (*changed, *removed):
+        own_volumes = [volume for volume in volumes if volume.step is step]
+        step_id, decision = step.id.removeprefix(PREFIX), ctx.decisions.get(step.id)
+        action = _name_action(decision, is_rebuilt=step_id in rebuilt_ids, has_volumes=bool(own_volumes))
+        images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
+        nodes.append(NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images))
+    restarting = {node.step for node in nodes if node.action == "restart"}
+    pauses = list_pauses(past.deployed if past else run.network, restarting)
+    return [*list_node_effects(nodes), *pauses, *_list_gateway_restarts(ctx)]
+
+
+def list_changed_releases(ctx: RunContext) -> list[ReleaseStep]:
+    """Return the releases that get another chart or other values. A repair applies what is installed, and is left out."""
+    changed = []
+    for step in _select_releases(ctx.plan.steps):
+        decision = ctx.decisions.get(step.id)
+        if decision is None or not decision.changes:
+            continue
+        newest = decision.records[-1] if decision.records else None
+        if newest is None or newest.status != "deployed" or newest.digest != decision.digest:
+            changed.append(step)
+    return changed
+
+
+def _select_releases(steps: Iterable[Step]) -> list[ReleaseStep]:
+    return [step for step in steps if isinstance(step, ReleaseStep)]
+
+
+def _name_action(decision: Decision | None, *, is_rebuilt: bool, has_volumes: bool) -> NodeAction:
+    if decision is None:
+        return "remove"
+    if decision.records and not is_rebuilt:
+        return "restart"
+    return "resume" if has_volumes else "add"
+
+
+def _collect_images(
+    step: ReleaseStep, volumes: Sequence[NodeVolume], former_step: Step | None, decision: Decision | None
+) -> tuple[Images, Images, Images]:
+    """Return the planned images of the workloads with volumes, and those that have opened these, or may have."""
+    images: Mapping[str, Images] = plan_images(step) if volumes and decision is not None else {}
+    marks = [volume.mark or presume_mark(volume, former_step) for volume in volumes]
+    planned = frozenset(pair for volume in volumes for pair in images.get(volume.workload, ()))
+    if (
+        decision is not None and decision.form is not None
+    ):  # an adopted release keeps the images that the preset does not change
+        kept = plan_images(former_step).values() if isinstance(former_step, ReleaseStep) else [planned]
+        planned = planned.difference(*kept)
+    opened = frozenset(pair for mark in marks for pair in mark.opened)
+    return planned, opened, frozenset(pair for mark in marks for pair in mark.possible) - opened
+
+
+def _list_gateway_restarts(ctx: RunContext) -> list[Effect]:
+    clusters = {
+        step.cluster: None
+        for step in list_changed_releases(ctx)
+        if step.origin == "gateways" and ctx.decisions[step.id].records and _is_gateway(ctx, step)
+    }
+    return [
+        make_effect("gateway-changes", name, f"the gateway of cluster {name} is updated; open connections may close")
+        for name in clusters
+    ]
+
+
+def _is_gateway(ctx: RunContext, step: ReleaseStep) -> bool:
+    services = {
+        each.service for each in ctx.plan.steps if isinstance(each, AddressStep) and each.cluster == step.cluster
+    }
+    return any(item.ref in services for item in step.expects)

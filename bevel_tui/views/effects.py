@@ -1,0 +1,39 @@
+"""The effects of a deployment as a short list, the gravest first. Commands and screens show the same lines."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from bevel_tui.views.state_labels import plural
+
+if TYPE_CHECKING:
+    from bevel_tui.deploy.plan_diff import Preview
+    from bevel_tui.records.effects import Effect
+
+#: signs of effects: impossible, needs consent, warning, others
+_SIGNS = ("✗", "-", "!", "•")
+
+
+def list_signed_effects(preview: Preview) -> list[tuple[str, str]]:
+    """Return a sign and a sentence for each effect. A deployment without effects gets a sentence, too."""
+    rows = [(_choose_sign(effect), str(effect)) for effect in preview.effects]
+    rows.sort(key=lambda row: _SIGNS.index(row[0]))
+    if not preview.changes:
+        return [("•", "nothing would change")]
+    if not any(effect.code.startswith("nodes-") for effect in preview.effects):
+        steps = sum(change.group != "refuse" for change in preview.changes)
+        rows += [("•", f"no node restarts; the run has {plural(steps, 'change')} of other objects")] if steps else []
+    return rows
+
+
+def list_effect_lines(preview: Preview) -> list[str]:
+    """Return the same as text."""
+    return [f"{sign} {sentence}" for sign, sentence in list_signed_effects(preview)]
+
+
+def _choose_sign(effect: Effect) -> str:
+    if effect.kind == "never":
+        return "✗"
+    if effect.is_guarded:
+        return "-"
+    return "!" if effect.kind == "warning" else "•"
