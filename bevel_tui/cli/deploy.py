@@ -71,6 +71,7 @@ class Deployment:
     timeout: float | None
     allow_destructive: tuple[str, ...]
     forget_clusters: tuple[str, ...]
+    corrections: bool
     yes: bool
     output: str
     color: str
@@ -101,6 +102,7 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
         timeout=options.timeout or RUN_BUDGET,
         allow_destructive=options.allow_destructive,
         forget_clusters=options.forget_clusters,
+        corrections=options.corrections,
     )
     if not options.sandbox and not options.yes:
         await confirm_effects(

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 @options.charts
 @options.allow
 @options.forget
+@options.corrections
 @click.pass_context
 def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
     """Show the steps of a deployment. The command works offline unless you use --diff or --exit-code.
@@ -59,6 +60,7 @@ def plan(
     gateway_charts: str | None,
     allow_destructive: tuple[str, ...],
     forget_clusters: tuple[str, ...],
+    corrections: bool,
 ) -> int:
     """Print the plan or the changes. With --exit-code, exit 6 if something would change."""
     from bevel_tui.garbage_collection import pause_garbage_collection
@@ -90,6 +92,7 @@ def plan(
         gateway_charts=gateway_charts,
         allow_destructive=allow_destructive,
         forget_clusters=forget_clusters,
+        corrections=corrections,
         journal=False,
     )
     preview = asyncio.run(api.preview(network, run_options))

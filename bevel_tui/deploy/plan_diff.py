@@ -20,7 +20,7 @@ from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.review import find_obstacles
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.decision import Action, Decision, may_change
+from bevel_tui.deploy.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.deploy.decide.destructive_changes import begins_new_ledger, is_harmless
 from bevel_tui.deploy.decide.obsolete_releases import PREFIX
 from bevel_tui.deploy.dns import external_dns_credentials
@@ -33,6 +33,7 @@ from bevel_tui.deploy.run.workdir import workdir
 from bevel_tui.helm.release_records import unpacked
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
+from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.version_facts import describe_maintenance
@@ -75,7 +76,9 @@ async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Deci
         release_data = unpacked(record or {})
     except ValueError:
         return ()
-    differing_values = list(value_differences(release_data.get("config") or {}, (decision.form or step).values, ctx))
+    differing_values = list(
+        value_differences(release_data.get("config") or {}, (decision.form or decision.uncorrected or step).values, ctx)
+    )
     chart = get_metadata(release_data.get("chart") or {}).get("version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
     if chart is not None and str(chart) != wanted_version:
@@ -166,12 +169,13 @@ class Change:
 class Preview:
     """What a deployment would do now: `effects` on the ledger, and the `changes` of releases and objects behind them.
 
-    `notes` are about the version that would run.
+    `notes` are about the version that would run. `corrections` would remain available (`RunOptions.corrections`).
     """
 
     effects: tuple[Effect, ...] = ()
     changes: tuple[Change, ...] = ()
     notes: tuple[str, ...] = ()
+    corrections: tuple[AvailableCorrection, ...] = ()
 
 
 async def find_changes(
@@ -205,7 +209,8 @@ async def preview_deployment(
         with workdir() as work:
             ctx = await compare_run(run, watcher, work)
             changes = tuple(await _list_changes(run, ctx))
-            return Preview(run.history.effects if changes else (), changes, tuple(describe_maintenance(run.network)))
+            notes, corrections = tuple(describe_maintenance(run.network)), list_available_corrections(ctx.decisions)
+            return Preview(run.history.effects if changes else (), changes, notes, corrections)
     finally:
         await watcher.close()
         await close_connections(run.clusters.values())

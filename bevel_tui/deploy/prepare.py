@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Literal
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.object_watches import Watcher
@@ -13,6 +14,7 @@ from bevel_tui.deploy.admission.review import refuse_obstacles
 from bevel_tui.deploy.compare import foreign_releases
 from bevel_tui.deploy.compare.step_actions import decide_steps
 from bevel_tui.deploy.decide import loss_gate
+from bevel_tui.deploy.decide.decision import list_available_corrections
 from bevel_tui.deploy.decide.destructive_changes import list_preset_changes
 from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import returning_validators
@@ -54,11 +56,21 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     await external_dns_credentials.refuse(ctx)
     await refuse_obstacles(ctx, await render_each_chart(ctx))
     if run.history.former_state is not None:
-        for effect in run.history.effects:
-            ctx.emit(
-                Notice(level="info" if effect.kind == "note" else "warning", text=str(effect), code=effect.code or None)
-            )
+        _announce_effects(run, ctx)
     return ctx
+
+
+def _announce_effects(run: Run, ctx: RunContext) -> None:
+    for effect in run.history.effects:
+        level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
+        ctx.emit(Notice(level=level, text=str(effect), code=effect.code or None))
+    if corrections := list_available_corrections(ctx.decisions):
+        security = sum(correction.is_security for correction in corrections)
+        text = (
+            f"Corrections are available for this network: {len(corrections)}, {security} of them for security. "
+            "`plan --diff` lists them, and `deploy --corrections` applies them."
+        )
+        ctx.emit(Notice(level="warning" if security else "info", text=text, code="corrections-available"))
 
 
 async def _judge_decisions(run: Run, ctx: RunContext) -> None:

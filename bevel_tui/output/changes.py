@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.views.effects import list_effect_lines
-from bevel_tui.views.state_labels import clean
+from bevel_tui.views.state_labels import clean, plural
 
 if TYPE_CHECKING:
     from bevel_tui.deploy.plan_diff import Change, Difference, Preview
@@ -31,14 +31,20 @@ def to_json(network: str, preview: Preview) -> str:
         for each in preview.effects
     ]
     rows = [dataclasses.asdict(change) for change in preview.changes]
-    return json.dumps({"network": network, "effects": effects, "changes": rows}, indent=2)
+    corrections = [dataclasses.asdict(correction) for correction in preview.corrections]
+    return json.dumps({"network": network, "effects": effects, "changes": rows, "corrections": corrections}, indent=2)
 
 
 def text(network: str, preview: Preview) -> str:
     """The effects, then the changes in groups: a line for each step, with the values that differ below."""
-    if not preview.changes:
-        return f"Network {network} matches its preset. Nothing would change.\n"
-    lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
+    lines = [f"Network {network} matches its preset. Nothing would change."]
+    if preview.changes:
+        lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
+    if preview.corrections:
+        lines.append("Available corrections (add --corrections to apply them; nodes restart one at a time):")
+    for each in preview.corrections:
+        kind = " (security)" if each.is_security else ""
+        lines.append(f"  {each.name}{kind}, for {plural(len(each.steps), 'release')}: {each.reason}")
     return "\n".join(clean(line) for line in lines) + "\n"
 
 

@@ -165,7 +165,7 @@ allow = click.option(
     metavar="NAME",
     multiple=True,
     help=(
-        "Allow bevel-tui to remove this release or organization and its data, or to create a new genesis. Repeatable."
+        "Consent to a refused change, by the name that the refusal gives: an organization, `genesis`, `version`... Repeatable."
     ),
 )
 forget = click.option(
@@ -176,6 +176,9 @@ forget = click.option(
     help=(
         "A cluster that no longer exists and has been removed from the preset. bevel-tui does not connect to it. Repeatable."
     ),
+)
+corrections = click.option(
+    "--corrections", is_flag=True, help="Also apply the corrections that this version has for a running network."
 )
 timeout = click.option(
     "--timeout",
@@ -204,6 +207,7 @@ deployment = options(
     timeout,
     allow,
     forget,
+    corrections,
     yes,
     click.option(
         "-o",

@@ -9,10 +9,10 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.labels import is_ours
 from bevel_tui.clusters.state import fingerprints, recorded_state
-from bevel_tui.clusters.state.removal_order import cluster_of
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.losses.lost_organization_keys import has_keys
 from bevel_tui.deploy.losses.network_state import list_own_organizations
+from bevel_tui.deploy.run.network_records import list_home_clusters
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.running import stages
 from bevel_tui.kube.client import ApiError, ref_of
@@ -55,7 +55,7 @@ async def write_after_changes(run: Run, *, is_complete: bool) -> None:
     if history.new_state is None or (history.new_state, history.fingerprints) == former:
         return
     # A run that changes the founding record holds all Leases, so any one of them excludes it.
-    names = {cluster_of(step) for step in run.plan.steps} & set(run.clusters if is_complete else run.leases)
+    names = list_home_clusters(run) & set(run.clusters) if is_complete else set(run.leases)
     document = recorded_state.document(
         history.new_state, run.plan.network_name, history.fingerprints, history.cluster_uids
     )

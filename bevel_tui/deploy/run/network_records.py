@@ -22,6 +22,11 @@ def records_id(cluster: str) -> str:
     return f"{cluster}/records"
 
 
+def list_home_clusters(run: Run) -> set[str]:
+    """Return the clusters that keep the network's records after a complete run. A leaving one may still have a step."""
+    return {cluster_of(step) for step in run.plan.steps} & {cluster.name for cluster in run.network.clusters}
+
+
 async def find_outdated_records(run: Run, ctx: RunContext) -> dict[str, list[dict[str, Any]]]:
     """Return the ConfigMaps that must be written, by cluster. Raises BevelError.
 
@@ -108,7 +113,7 @@ async def write_final_inventory(run: Run, access: Access) -> None:
     """
     name = run.plan.network_name
     try:
-        if all(cluster_of(step) != access.name for step in run.plan.steps):
+        if access.name not in list_home_clusters(run):
             await inventory.remove(access.client, name)
             with run.history.permit.use(records_id(access.name), access.context, HOME):
                 await recorded_state.forget(access.client, name)

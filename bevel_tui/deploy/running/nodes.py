@@ -38,7 +38,7 @@ async def read_node_effects(run: Run, ctx: RunContext) -> list[Effect]:
         nodes.append(NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images))
     restarting = {node.step for node in nodes if node.action == "restart"}
     pauses = list_pauses(past.deployed if past else run.network, restarting)
-    return [*list_node_effects(nodes), *pauses, *_list_gateway_restarts(ctx)]
+    return [*list_node_effects(nodes), *pauses, *_list_gateway_restarts(ctx), *_list_corrections(ctx)]
 
 
 def list_changed_releases(ctx: RunContext) -> list[ReleaseStep]:
@@ -99,3 +99,14 @@ def _is_gateway(ctx: RunContext, step: ReleaseStep) -> bool:
         each.service for each in ctx.plan.steps if isinstance(each, AddressStep) and each.cluster == step.cluster
     }
     return any(item.ref in services for item in step.expects)
+
+
+def _list_corrections(ctx: RunContext) -> list[Effect]:
+    names = {
+        correction.name: None
+        for decision in ctx.decisions.values()
+        if decision.changes and decision.uncorrected is None
+        for correction in decision.corrections
+    }
+    sentence = f"the changed releases get these corrections: {', '.join(names)}"
+    return [make_effect("corrections", ctx.plan.network_name, sentence)] if names else []

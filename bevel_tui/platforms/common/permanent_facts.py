@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.network import Cluster, Network, Organization
 
 #: ``absent``: the release was never installed. ``done``: its Jobs have succeeded. ``begun``: they have not, or the release
 #: cannot be seen, so their effect is unknown
@@ -49,8 +49,18 @@ class Past:
     created: frozenset[str] | None = frozenset()
     stage: Stage = "complete"
     completed: Network | None = None
+    #: organizations that leave in this run and sign their own removal, each with its cluster; not stored
+    leaving: tuple[tuple[Organization, Cluster], ...] = field(default=(), compare=False)
 
     @property
     def deployed(self) -> Network:
         """The last Network that is known to have run completely. Without one, the one that was asked for."""
         return self.completed or self.applied
+
+    def add_leaving(self, network: Network) -> Network:
+        """The network together with the organizations that still sign in this run."""
+        if not self.leaving:
+            return network
+        clusters = {cluster.name: cluster for _, cluster in self.leaving} | {one.name: one for one in network.clusters}
+        organizations = (*network.organizations, *(organization for organization, _ in self.leaving))
+        return network.model_copy(update={"organizations": organizations, "clusters": tuple(clusters.values())})
