@@ -21,6 +21,8 @@ Kind = Guarded | Announced
 GENESIS = "genesis"
 #: the beginning of the names that overrule a rule about one contract
 CONTRACT = "contract/"
+#: the beginning of the names that overrule the record of one channel
+CHANNEL = "channel/"
 #: `Notice.code`: a removal concerned only some organizations of the network
 OTHERS_STAY = "others-stay"
 
