@@ -207,6 +207,7 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
         timeout=None,
         allow_destructive=(),
         forget_clusters=(),
+        corrections=False,
         yes=False,  # simulated clusters need no confirmation
         output="plain",
         color="never",

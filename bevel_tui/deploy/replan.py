@@ -26,6 +26,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.records.effects import GENESIS, Effect
@@ -93,9 +94,14 @@ def _plan_new_network(run: Run, planner: Planner) -> None:
 async def _plan_existing_network(run: Run, planner: Planner, former_state: Past) -> None:
     """Plan the changes since `former_state`, and find what they remove or destroy. Raises BevelError."""
     history, allowed = run.history, run.options.allow_destructive
-    former_plan = planner(former_state.applied, former_state.after(former_state.applied))
-    if former_state.stage == "begun":
-        former_state = await settle_past(run, former_state, former_plan.steps)
+    tried = _read_tried_network(run, former_state)
+    recorded = replace(former_state, applied=tried or former_state.applied)
+    recorded_plan = planner(recorded.applied, recorded.after(recorded.applied))
+    if recorded.stage == "begun":
+        former_state = replace(await settle_past(run, recorded, recorded_plan.steps), applied=former_state.applied)
+    former_plan = (
+        recorded_plan if tried is None else planner(former_state.applied, former_state.after(former_state.applied))
+    )
     history.former_state = former_state
     history.effects = list_effects(former_state, run.network)
     history.former_steps = exclude_clusters(former_plan.steps, run.options.forget_clusters)
@@ -129,28 +135,28 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     if not begins_new_ledger:
         rebuilt_names = moved_names | {loss.organization for loss in replaced_organizations if not loss.is_in_vault}
     replaced_nodes = {step for loss in accepted_losses for step in loss.steps}
-    former_steps = (*former_plan.steps, *_list_tried_steps(run, planner, former_state, former_plan.steps))
-    history.removals = find_removal_steps(former_steps, run.plan.steps, anew=rebuilt_names, nodes=replaced_nodes)
+    former_ids = {step.id for step in former_plan.steps}
+    tried_steps = [
+        step
+        for step in recorded_plan.steps
+        if step.id not in former_ids and set(acting_in(step)) <= run.clusters.keys()
+    ]
+    history.removals = find_removal_steps(
+        (*former_plan.steps, *tried_steps), run.plan.steps, anew=rebuilt_names, nodes=replaced_nodes
+    )
     history.renamed_clusters = await network_state.list_renamed_clusters(run, former_state)
     if run.command != "check" and not history.renamed_clusters:
         await open_former_clusters(run, former_state, history.removals)
 
 
-def _list_tried_steps(run: Run, planner: Planner, past: Past, former_steps: Iterable[Step]) -> list[Step]:
-    """Return what an incomplete run may have added while it was to remove something, and so kept the earlier Network as `applied`."""
-    inventories = [stored.inventory for stored in run.history.config_maps.values()]
-    text = next((data[inventory.NETWORK_KEY] for data in inventories if recorded_state.LEAVING_KEY in data), None)
-    if text is None:
-        return []
-    tried = parse_stored(text, source=f"the inventory of {run.network.name}")
-    if tried.platform.type != past.founding.platform.type:
-        return []
-    known_ids = {step.id for step in former_steps}
-    return [
-        step
-        for step in planner(tried, past.after(tried)).steps
-        if step.id not in known_ids and set(acting_in(step)) <= run.clusters.keys()
-    ]
+def _read_tried_network(run: Run, past: Past) -> Network | None:
+    """Return the preset of an incomplete run that was to remove something. `past.applied` is then the one before it."""
+    inventories = (stored.inventory for stored in run.history.config_maps.values())
+    data = next((data for data in inventories if recorded_state.LEAVING_KEY in data), None)
+    if data is None:
+        return None
+    tried = parse_stored(data[inventory.NETWORK_KEY], source=f"the inventory of {run.network.name}")
+    return tried if tried.platform.type == past.founding.platform.type else None
 
 
 async def read_stored(run: Run) -> None:
