@@ -7,7 +7,7 @@ in use may be useless, so the work ends with an error then.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from bevel_tui.backup.stop_nodes import Node, owns_pod, stop_node
@@ -22,12 +22,12 @@ T = TypeVar("T")
 _FLUX_NAMESPACE = "helm.toolkit.fluxcd.io/namespace"
 
 
-async def while_stopped(node: Node, others: Sequence[Node], work: Callable[[], Awaitable[T]]) -> T:
-    """Stop a node, return the result of `work`, and start the node again. `others` are the network's nodes.
+async def while_stopped(node: Node, work: Callable[[], Awaitable[T]]) -> T:
+    """Stop a node, return the result of `work`, and start the node again.
 
     Raises BevelError if a pod of the node appears meanwhile, and the errors of `work` and `stopped`.
     """
-    async with stop_node(node, others):
+    async with stop_node(node):
         working = asyncio.ensure_future(work())
         watching = asyncio.create_task(_wait_for_new_pod(node))
         try:

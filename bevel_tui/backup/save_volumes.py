@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -13,12 +14,13 @@ from bevel_tui.backup import volume_snapshots
 from bevel_tui.backup.encrypted_backup_file import Backup, Volume, file_stem, rename_new
 from bevel_tui.backup.keep_nodes_stopped import while_stopped
 from bevel_tui.backup.stop_nodes import Node, find_nodes, start_stopped
-from bevel_tui.backup.stop_order import visit_nodes
 from bevel_tui.backup.volume_encryption import encrypt
-from bevel_tui.backup.volume_pod import delete_leftover_jobs, needed_rights, run_volume_pod
+from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_jobs, needed_rights, run_volume_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.labels import network_labels
+from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.state import volume_marks
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.kube.client import ApiError
@@ -86,7 +88,7 @@ async def save(
     """Save the volumes of the backups' organizations, or only those of `releases` if any are named, and return
     the backups with them.
 
-    Each node is stopped for its copy; see `stop_order`. Files in `folder` are named ``.NAME.part`` until `publish`.
+    Each node is stopped for its copy when `network.stop_rule` permits it. Files in `folder` are named ``.NAME.part`` until `publish`.
     `on_failure` gets the errors of single organizations; other errors are raised (BevelError). After any error, the files
     of the affected organizations are deleted and the nodes are started again.
     """
@@ -106,7 +108,7 @@ async def save(
         if any(result.error is None for result in results.values()):
             clients = {name: access.client for name, access in clusters.items()}
             async with hold_network_leases(clients, network.name, lost=lambda why: None):
-                await _save_nodes(settings, homes, results, set(releases), sorted(unreachable))
+                await _save_nodes(settings, homes, results, set(releases))
         for name, result in results.items():
             if result.error is None:
                 with result.record_error():
@@ -131,7 +133,6 @@ async def _save_nodes(
     homes: Mapping[str, tuple[Access, str]],
     results: Mapping[str, _SavedVolumes],
     releases: set[str],
-    unreachable: Sequence[str],
 ) -> None:
     """Check what can be checked before the first stop, then fill `results`. `homes` has each organization's namespace."""
     steps = build(settings.network).steps
@@ -147,20 +148,35 @@ async def _save_nodes(
         settings.tell(f"An earlier backup left {node.release} stopped. The node is now running again.")
     _check_releases(everywhere, releases)
     nodes = [node for node in everywhere if node.organization in results and (not releases or node.release in releases)]
-    for name, result in results.items():
-        if result.error is None:
-            with result.record_error():
-                for node in nodes:
-                    if node.organization == name:
-                        _refuse_blind_stop(node, unreachable)
+    stops = NodeStops(settings.network, steps, {access.name: access for access, _ in homes.values()})
+    places = asyncio.Semaphore(CONCURRENT_PODS)
 
-    async def save_unless_failed(node: Node) -> None:
-        result = results[node.organization]
-        if result.error is None:
-            with result.record_error():
-                await _save_node(settings, node, everywhere, result)
+    async def save_lane(lane: Sequence[Node]) -> None:
+        for node in lane:
+            result = results[node.organization]
+            async with places:
+                if result.error is None:
+                    with result.record_error():
+                        await _save_node(settings, node, everywhere, stops, result)
 
-    await visit_nodes(nodes, everywhere, save_unless_failed)
+    for lanes in await plan_rounds(nodes, stops):
+        await gather_all(map(save_lane, lanes))
+
+
+async def plan_rounds(nodes: Sequence[Node], stops: NodeStops) -> tuple[list[list[Node]], list[list[Node]]]:
+    """Two rounds of lanes. Peers are in the first one, so that the copies of the voters contain every block that they have.
+
+    Nodes on which no service depends, such as a CA, have a lane for each organization.
+    """
+    by_ledger_node = {ledger_node: node for node in nodes if (ledger_node := stops.find_node(node.id))}
+    ledger_lanes, _ = await stops.plan_lanes(list(by_ledger_node))
+    lanes = [[by_ledger_node[ledger_node] for ledger_node in lane] for lane in ledger_lanes]
+    other_lanes: dict[str, list[Node]] = {}
+    for node in nodes:
+        if stops.find_node(node.id) is None:
+            other_lanes.setdefault(node.organization, []).append(node)
+    peer_lanes = [lane for lane in lanes if lane[0].endorser is not None]
+    return peer_lanes, [*(lane for lane in lanes if lane[0].endorser is None), *other_lanes.values()]
 
 
 async def _delete_saved_volumes(result: _SavedVolumes, access: Access, namespace: str, folder: Path) -> None:
@@ -200,16 +216,6 @@ def _check_releases(nodes: Iterable[Node], chosen_releases: set[str]) -> None:
         raise BevelError(Code.USAGE, message, remedy=f"Name one of: {', '.join(sorted(available_releases))}")
 
 
-def _refuse_blind_stop(node: Node, unreachable: Sequence[str]) -> None:
-    """Check that all nodes can be seen that have to work while this one is stopped. Raises BevelError."""
-    if node.consensus is not None and unreachable:
-        raise BevelError(
-            Code.STEP_FAILED,
-            f"bevel-tui will not stop {node.release}, because it cannot reach cluster {', '.join(unreachable)}. Stopping the node might halt consensus.",
-            remedy="Use --release to back up nodes that do not participate in consensus, or wait until the cluster can be reached.",
-        )
-
-
 async def _check_rights(access: Access, namespace: str, method: Method) -> None:
     """Check the user's rights before any node is stopped. Raises BevelError."""
     required_rights = needed_rights(namespace) | {
@@ -230,17 +236,23 @@ async def _check_rights(access: Access, namespace: str, method: Method) -> None:
         )
 
 
-async def _save_node(settings: _SaveSettings, node: Node, everywhere: Sequence[Node], result: _SavedVolumes) -> None:
+async def _save_node(
+    settings: _SaveSettings, node: Node, everywhere: Sequence[Node], stops: NodeStops, result: _SavedVolumes
+) -> None:
     """Add the volumes of one node to `result`. Snapshots are taken, but may not be stored yet."""
     volumes = {claim: await _describe_volume(node, claim) for claim in node.claims}
     kinds = await _snapshot_classes(node, volumes) if settings.method == "snapshot" else None
     is_ambiguous = sum(other_node.release == node.release for other_node in everywhere) > 1
     name = f"{node.release} of {node.organization}" if is_ambiguous else node.release
+    if ledger_node := stops.find_node(node.id):
+        async for report in stops.wait_for_turn(ledger_node):
+            settings.tell(report.text)
     settings.tell(f"{name}: stopping it to {'copy' if kinds is None else 'take snapshots of'} its volumes")
     if kinds is None:
-        await while_stopped(node, everywhere, partial(_copy_volumes, settings, node, volumes, result))
+        await while_stopped(node, partial(_copy_volumes, settings, node, volumes, result))
     else:
-        await while_stopped(node, everywhere, partial(_take_snapshots, settings, node, volumes, kinds, result))
+        await while_stopped(node, partial(_take_snapshots, settings, node, volumes, kinds, result))
+    stops.note_return(node.id)
     settings.tell(f"{name}: it runs again")
 
 

@@ -1,7 +1,6 @@
 """Find nodes with volumes, and stop them while their volumes are copied.
 
-All pods of a release stop together, so that the copies of a node and its database are from the same moment. A node
-that takes part in consensus is only stopped while all others of its kind work.
+All pods of a release stop together, so that the copies of a node and its database are from the same moment.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from dataclasses import dataclass
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import STOPPED
 from bevel_tui.clusters.node_roles import (
-    CLIENT_RETURN,
+    START_REPORT,
     find_consensus_container,
     find_endorser,
     reports_consensus,
@@ -23,6 +22,7 @@ from bevel_tui.clusters.node_roles import (
 )
 from bevel_tui.kube.client import ref_of
 from bevel_tui.kube.readiness import judge_readiness
+from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import MutableObject, get_labels
 from bevel_tui.records.pod_behaviour import Behaviour
@@ -32,8 +32,6 @@ from bevel_tui.records.steps import ReleaseStep, Step
 _OF_RELEASE = "meta.helm.sh/release-name"
 #: timeouts in seconds until old pods have ended, and until new ones work
 _GONE, _WORKS = 300.0, 900.0
-#: timeout in seconds until a ready peer reports its start
-_PEER_START = 120.0
 #: seconds between two reads of a log
 _AGAIN = 1.0
 
@@ -48,6 +46,11 @@ class Node:
     release: str
     chart: str
     workloads: tuple[MutableObject, ...]
+
+    @property
+    def id(self) -> str:
+        """The id of its release's step."""
+        return release_id(self.access.name, self.namespace, self.release)
 
     @property
     def consensus(self) -> Behaviour | None:
@@ -119,21 +122,11 @@ async def start_stopped(nodes: Iterable[Node]) -> list[Node]:
 
 
 @asynccontextmanager
-async def stop_node(node: Node, others: Sequence[Node]) -> AsyncIterator[None]:
-    """Context in which a node is stopped. Afterwards the node is started. If it worked before, wait until it works
-    again. `others` are the network's nodes.
+async def stop_node(node: Node) -> AsyncIterator[None]:
+    """Context in which a node is stopped. Afterwards the node is started. If it worked before, wait until it works again.
 
     Raises BevelError and ApiError.
     """
-    if node.consensus is not None:
-        for other_node in others:
-            if other_node.consensus is not None and other_node != node and not await _is_ready(other_node):
-                raise BevelError(
-                    Code.STEP_FAILED,
-                    f"{other_node.release} in cluster {other_node.access.name} is not ready. "
-                    f"bevel-tui will not stop {node.release}, because doing so might halt consensus.",
-                    remedy=f"See: {kubectl(other_node.access.context, other_node.namespace)} get pods",
-                )
     worked = await _is_ready(node)
     try:
         for workload in node.workloads:
@@ -149,14 +142,13 @@ async def stop_node(node: Node, others: Sequence[Node]) -> AsyncIterator[None]:
 
 
 async def _wait_until_endorsing(node: Node, endorser: Behaviour) -> None:
-    """Wait until a peer has opened its ledgers, and its clients have returned to it. Its pod is ready before that."""
+    """Wait until a peer has opened its ledgers. Its pod is ready before that."""
     client = node.access.client
     with suppress(TimeoutError):  # a peer with a higher log level does not report its start
-        async with asyncio.timeout(_PEER_START):
+        async with asyncio.timeout(START_REPORT):
             pods = [pod for pod in await client.list("v1", "Pod", node.namespace) if owns_pod(node, pod)]
             while not any([await reports_start(client, pod, endorser) for pod in pods]):  # noqa: ASYNC110 - a log has no watch
                 await asyncio.sleep(_AGAIN)
-    await asyncio.sleep(CLIENT_RETURN)
 
 
 async def _start_node(node: Node) -> None:

@@ -15,8 +15,8 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: maximum number of log lines to read; after a restart a node's messages about consensus are among the first ones
 _LINES = 2000
-#: seconds for the gateway to find a peer again, and for its clients to finish their transactions at other peers
-CLIENT_RETURN = 5.0
+#: seconds after which a ready node counts as started, because one with a higher log level does not report its start
+START_REPORT = 120.0
 
 
 @cache

@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Hashable, Mapping
 
 from bevel_tui.deploy.decide.decision import may_change
-from bevel_tui.deploy.install.node_upgrade_order import order_node_changes
+from bevel_tui.deploy.install.node_turns import order_node_changes
 from bevel_tui.deploy.probe.cross_cluster_checks import cancel_early_checks
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
@@ -73,7 +73,7 @@ async def _order_steps(run: Run, ctx: RunContext) -> None:
         for need, part in parts.items():
             if isinstance(part, StepNeed):
                 ctx.schedule.parts[need].add(part)
-    ordered_needs = await order_node_changes(ctx, needs)
+    ordered_needs = await order_node_changes(run, ctx, needs)
     run.progress.partial_needs = {
         name: {need: part for need, part in parts.items() if need in ordered_needs[name]}
         for name, parts in partial_needs.items()
@@ -107,7 +107,8 @@ def _make_task(ctx: RunContext, step: Step, needs: tuple[str, ...], parts: Mappi
         slots = ("helm", f"helm/{step.cluster}")
         if step.lane:
             slots = (*slots, f"lane/{step.cluster}/{step.lane}")
-    return Task(step.id, needs, slots, _choose_budget(ctx, step, starts_early=bool(parts)), parts=parts)
+    after, budget = ctx.schedule.after.get(step.id, ()), _choose_budget(ctx, step, starts_early=bool(parts))
+    return Task(step.id, tuple(need for need in needs if need not in after), slots, budget, after, parts)
 
 
 def _choose_budget(ctx: RunContext, step: Step, *, starts_early: bool) -> float | None:

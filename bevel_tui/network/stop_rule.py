@@ -22,8 +22,6 @@ State = Literal["working", "down", "unknown"]
 
 #: `Effect.code` and `Notice.code`: a service stops while a node restarts
 PAUSES = "ledger-pauses"
-#: Kubernetes starts the new pod of these servers before it stops the old one
-_REPLACED_WITHOUT_STOP = "chaincode"
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +62,18 @@ def find_objection(
     return None
 
 
+def find_objection_to_removal(
+    services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
+) -> Objection | None:
+    """Why the node may not leave for good now, or None if it may. `services` are those that it served, without it."""
+    working = {other for other, state in states.items() if state == "working"}
+    for service in () if states.get(node) == "down" else services:
+        if not service.quorum.is_met(working):
+            others = [other for other in service.quorum.list_nodes() if other not in working]
+            return Objection(service, {other: states.get(other, "unknown") for other in others})
+    return None
+
+
 def _is_broken_by(quorum: Quorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
     """Whether the quorum loses a part with the node, and then has too few."""
     return _loses_part(quorum, node, remaining) and not quorum.is_met(remaining)
@@ -84,11 +94,16 @@ def list_paused_services(services: Iterable[Service], node: LedgerNode) -> list[
     return [service for service in services if not _can_spare(service, node)]
 
 
-def describe_pause(service: Service, nodes: Sequence[LedgerNode]) -> str:
+def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> str:
     """A clause such as "the ledger pauses while validator-1 of alpha restarts"."""
-    if len(nodes) == 1:
-        return f"{service.name} pauses while {nodes[0]} restarts"
-    return f"{service.name} pauses while {', '.join(map(str, nodes[:-1]))} and {nodes[-1]} restart"
+    names = list(dict.fromkeys(service.name for service in services))
+    pause, restart = ("pause" if len(names) > 1 else "pauses"), ("restart" if len(nodes) > 1 else "restarts")
+    return f"{join_names(names)} {pause} while {join_names(nodes)} {restart}"
+
+
+def join_names(names: Sequence[object]) -> str:
+    """``a, b and c``."""
+    return " and ".join(filter(None, (", ".join(map(str, names[:-1])), str(names[-1]))))
 
 
 def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
@@ -100,7 +115,7 @@ def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
     effects = []
     for service in list_services(network) if nodes else ():
         if needed_nodes := [node for node in nodes if not _can_spare(service, node)]:
-            sentence = describe_pause(service, needed_nodes)
+            sentence = describe_pause([service], needed_nodes)
             effects.append(
                 make_effect(PAUSES, service.name, sentence, "note" if service.kind == "access" else "warning")
             )
@@ -109,7 +124,12 @@ def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
 
 def list_stoppable_nodes(network: Network) -> list[LedgerNode]:
     """The nodes to which the rule applies."""
-    return [node for node in list_ledger_nodes(network) if node.role != _REPLACED_WITHOUT_STOP]
+    return list(filter(is_stoppable, list_ledger_nodes(network)))
+
+
+def is_stoppable(node: LedgerNode) -> bool:
+    """False for a chaincode server, because Kubernetes starts its new pod before it stops the old one."""
+    return node.role != "chaincode"
 
 
 def plan_lanes(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> list[list[LedgerNode]]:

@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Collection, Mapping, Sequence
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.node_states import list_workloads
+from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
+from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.objects import Object, get_labels, get_name, get_status
 from bevel_tui.records.renewal import Renewal
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.renewal.certificate_copies import replace_copies
 from bevel_tui.renewal.certificate_secrets import CertificateSecret
 from bevel_tui.renewal.organization_state import end_of_validity, renewal_error
@@ -34,6 +38,9 @@ async def replace_readers(
             for old, new in tls_secret.replaced:
                 await replace_copies(access, namespace, ("Secret", "ConfigMap"), old, new, apart_from=own_secret_name)
     names = {tls_secret.ref.name for tls_secret in changed}
+    steps = [step for step in build(network).steps if isinstance(step, ReleaseStep)] if changed else []
+    stops = NodeStops(network, steps, clusters)
+    step_ids = {(step.cluster, workload): step.id for step in steps for workload in list_workloads(step)}
     for org in ours_first:
         access, namespace = clusters[org.cluster], namespace_of(network, org)
         readers = {
@@ -45,19 +52,25 @@ async def replace_readers(
             sets = await access.client.list("apps/v1", "StatefulSet", namespace)
         except ApiError as error:
             raise renewal_error(f"StatefulSets in namespace {namespace} cannot be read: {error.message}") from None
-        for stateful_set in sets:
-            if _reads_secrets(stateful_set, names, readers):
-                going.check()
-                name = str(stateful_set["metadata"]["name"])
-                await replace_pod(access, namespace, name)
-                yield Renewal(
-                    state="restarted",
-                    cluster=access.name,
-                    organization=org.name,
-                    name=name,
-                    role="node",
-                    ends=min(end_of_validity(tls_secret.pem) for tls_secret in changed),
-                )
+        for stateful_set in sorted(sets, key=lambda one: bool(get_status(one).get("readyReplicas"))):
+            if not _reads_secrets(stateful_set, names, readers):
+                continue
+            going.check()
+            name, ends = get_name(stateful_set), min(end_of_validity(tls_secret.pem) for tls_secret in changed)
+            report = Renewal(
+                state="restarted", cluster=access.name, organization=org.name, name=name, role="node", ends=ends
+            )
+            remarks = []
+            if node := stops.find_node(
+                step_ids.get((access.name, ObjectRef("apps/v1", "StatefulSet", name, namespace)), "")
+            ):
+                async for stop_report in stops.wait_for_turn(node, going.check):
+                    if stop_report.kind == "waits":
+                        yield report.model_copy(update={"state": "due", "text": stop_report.text})
+                    else:
+                        remarks.append(stop_report.text)
+            await replace_pod(access, namespace, name)
+            yield report.model_copy(update={"text": " ".join(remarks)})
 
 
 def _reads_secrets(workload: Object, secrets: Collection[str], vault_readers: Collection[str | None]) -> bool:

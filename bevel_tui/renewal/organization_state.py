@@ -46,6 +46,8 @@ class OrganizationRenewal:
     new: dict[tuple[str, str], bytes] = field(default_factory=dict)
     #: number of channels that each orderer led at the last query
     leads: dict[str, int] = field(default_factory=dict)
+    #: the nodes that were down when the replacements began, and have not returned
+    down: set[str] = field(default_factory=set)
 
     def say(self, state: State, one: Identity, text: str = "") -> Renewal:
         """Report the state of an identity."""

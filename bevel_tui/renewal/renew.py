@@ -1,6 +1,6 @@
 """Renew the certificates of an organization's CA, administrators, users and nodes. Their keys stay the same.
 
-The CA is renewed first, because no certificate outlives it. Nodes follow in lanes (`lanes.py`): the next node of a lane
+The CA is renewed first, because no certificate outlives it. Nodes follow in lanes (`node_replacements`): the next node of a lane
 is replaced when the last one shows its new certificate and takes part in the ledger again.
 """
 
@@ -21,12 +21,11 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal import self_signed
 from bevel_tui.renewal.due_certificates import RenewalScope, read_organizations
 from bevel_tui.renewal.enrolment import enrol_identities
-from bevel_tui.renewal.node_order import plan_lanes, replace_nodes
+from bevel_tui.renewal.node_replacements import replace_due_nodes
 from bevel_tui.renewal.organization_state import OrganizationRenewal, connect_own_clusters
 from bevel_tui.renewal.renew_ca import mark_run_finished, renew_authority
 from bevel_tui.renewal.renew_in_ledger import change_ledger_configuration
 from bevel_tui.renewal.renewal_lock import hold_renewal_leases
-from bevel_tui.renewal.replace_nodes import require_working_orderers
 from bevel_tui.renewal.secret_data import (
     remove_old_certificates,
     restore_old_certificates,
@@ -87,9 +86,7 @@ async def renew(
                     stop_signal.check()
                     yield await _renew_person(org, identity)
             await tell_nodes_of_administrator(org)
-        with_orderers = [org for org in working if any(identity.role == "orderer" for identity in org.due)]
-        await gather_all(require_working_orderers(org) for org in with_orderers)
-        async with aclosing(replace_nodes(plan_lanes(working), stop_signal)) as reports:
+        async with aclosing(replace_due_nodes(everywhere, stop_signal)) as reports:
             async for line in reports:
                 yield line
         for org in everywhere:

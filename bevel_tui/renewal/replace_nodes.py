@@ -22,14 +22,17 @@ from bevel_tui.renewal.secret_data import remove_old_certificates, restore_old_c
 
 #: timeout in seconds until a replaced pod is ready
 _READY = 600.0
+#: the same for a node that was down already, most likely for another reason
+_READY_AFTER_OUTAGE = 90.0
 
 
-async def replace_node(org: OrganizationRenewal, one: Identity) -> AsyncGenerator[Renewal, None]:
+async def replace_node(org: OrganizationRenewal, one: Identity, remark: str = "") -> AsyncGenerator[Renewal, None]:
     """Renew one node. If it fails, restore the old certificates, unless they have expired, and raise BevelError."""
     await write_new_certificates(org, one)
-    yield org.say("enrolled", one)
+    yield org.say("enrolled", one, remark)
+    seconds = _READY_AFTER_OUTAGE if one.name in org.down else None
     try:
-        await replace_pod(org.access, org.namespace, org.own.workload(one))
+        await replace_pod(org.access, org.namespace, org.own.workload(one), seconds)
         await require_working_nodes(
             org,
             [
@@ -41,25 +44,26 @@ async def replace_node(org: OrganizationRenewal, one: Identity) -> AsyncGenerato
         if min(end_of_validity(entry.before or entry.pem) for entry in one.held) > time.time():
             await restore_old_certificates(org, one)
             with contextlib.suppress(BevelError):  # the failure may have other causes than the certificates
-                await replace_pod(org.access, org.namespace, org.own.workload(one))
+                await replace_pod(org.access, org.namespace, org.own.workload(one), seconds)
             yield org.say("restored", one, error.message)
         raise
+    org.down.discard(one.name)
     await remove_old_certificates(org, one)
     yield org.say("renewed", one)
 
 
 async def require_working_orderers(org: OrganizationRenewal) -> None:
-    """Check that all orderers work, except those whose renewal was interrupted. Raises BevelError."""
-    await require_working_nodes(
-        org, [_describe_expected_node(org, orderer) for orderer in org.known.of("orderer") if not orderer.cut_off]
-    )
+    """Check that the orderers that count as working have their channels, except those whose renewal was interrupted.
+    Raises BevelError."""
+    orderers = [orderer for orderer in org.known.of("orderer") if not orderer.cut_off and orderer.name not in org.down]
+    await require_working_nodes(org, [_describe_expected_node(org, orderer) for orderer in orderers])
 
 
 def _list_other_orderers(org: OrganizationRenewal, identity: Identity) -> tuple[Identity, ...]:
-    """The other orderers if the node is one. They must take part in consensus before the next node is replaced."""
-    return tuple(
-        orderer for orderer in org.known.of("orderer") if identity.role == "orderer" and orderer.name != identity.name
-    )
+    """The other working orderers if the node is one. They must take part in consensus before the next node is replaced."""
+    if identity.role != "orderer":
+        return ()
+    return tuple(orderer for orderer in org.known.of("orderer") if orderer.name not in {identity.name, *org.down})
 
 
 def _describe_expected_node(org: OrganizationRenewal, identity: Identity, *, replaced: bool = False) -> Node:
@@ -105,22 +109,22 @@ async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[Node])
         raise BevelError(Code.STEP_FAILED, message, remedy=REMEDY, details=tuple(problems))
 
 
-async def replace_pod(access: Access, namespace: str, workload: str) -> None:
+async def replace_pod(access: Access, namespace: str, workload: str, seconds: float | None = None) -> None:
     """Delete the pod of a StatefulSet with one replica and wait until the new pod is ready. Raises BevelError."""
-    client, name = access.client, f"{workload}-0"
+    client, name, seconds = access.client, f"{workload}-0", seconds or _READY
     ref = ObjectRef("v1", "Pod", name, namespace)
     try:
         old = await client.get(ref)
         uid = str(old["metadata"]["uid"]) if old else ""
         if old:
             await client.delete(ref, uid=uid)
-        async with asyncio.timeout(_READY):
+        async with asyncio.timeout(seconds):
             async for _, pod in client.watch("v1", "Pod", namespace, fields=f"metadata.name={name}"):
                 conditions = get_status(pod).get("conditions") or ()
                 ready = any(c.get("type") == "Ready" and c.get("status") == "True" for c in conditions)
                 if pod and pod["metadata"].get("uid") != uid and ready:
                     return
     except TimeoutError:
-        raise renewal_error(f"Pod {namespace}/{name} was not ready within {_READY:.0f} s.") from None
+        raise renewal_error(f"Pod {namespace}/{name} was not ready within {seconds:.0f} s.") from None
     except ApiError as error:
         raise renewal_error(f"Pod {namespace}/{name} cannot be replaced: {error.message}") from None

@@ -15,7 +15,7 @@ import pytest
 import pytest_asyncio
 
 from bevel_tui import api
-from bevel_tui.backup import stop_nodes, volume_pod, volume_snapshots
+from bevel_tui.backup import volume_pod, volume_snapshots
 from bevel_tui.backup.encrypted_backup_file import Backup
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt, encrypt
 from bevel_tui.clusters.labels import STOPPED
@@ -183,7 +183,6 @@ async def test_backup_waits_until_a_peer_reports_its_start(
         else:
             append(*place_and_text, **options)
 
-    monkeypatch.setattr(stop_nodes, "CLIENT_RETURN", 0.0)
     monkeypatch.setattr(logs, "append", hold_back_start)
     saving = asyncio.create_task(save(running, tmp_path, "peer0"))
     while not late_lines and not saving.done():

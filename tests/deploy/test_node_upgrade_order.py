@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.clusters.node_roles import find_consensus_container, find_led_channels
-from bevel_tui.deploy.install.node_upgrade_order import chain_leaders_last
+from bevel_tui.deploy.install.node_turns import chain_lane
 
 LEADERSHIP = find_consensus_container("fabric-orderernode").consensus.leadership
 ELECTED = [
@@ -26,13 +26,14 @@ def test_last_line_about_a_channel_shows_its_leader(lines, channels):
     assert find_led_channels(lines, LEADERSHIP) == channels
 
 
-def test_leader_waits_for_the_nodes_that_needed_it():
-    needs = {"ca": (), "o1": ("ca",), "o2": ("ca", "o1"), "o3": ("ca", "o1"), "peer": ("o1",)}
-    ordered = chain_leaders_last(needs, {"o1": 2, "o2": 1, "o3": 0})
+def test_nodes_take_turns_after_those_that_are_down():
+    needs = {"ca": (), "o1": ("ca",), "o2": ("ca",), "o3": ("ca",), "peer": ("o1",)}
+    ordered, after = chain_lane(needs, ["o3"], ["o2", "o1"])
     assert ordered == {"ca": (), "o3": ("ca",), "o2": ("ca", "o3"), "o1": ("ca", "o2"), "peer": ("o1",)}
     assert list(ordered) == ["ca", "o3", "o2", "o1", "peer"]
+    assert after == {"o2": ("o3",)}
 
 
 def test_leader_stays_before_a_handoff_that_others_need():
     needs = {"o1": (), "handoff": ("o1",), "o2": ("handoff",)}
-    assert chain_leaders_last(needs, {"o1": 1, "o2": 0}) == {**needs, "o2": ("handoff", "o1")}
+    assert chain_lane(needs, [], ["o2", "o1"]) == ({**needs, "o2": ("handoff", "o1")}, {})

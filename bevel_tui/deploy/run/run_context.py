@@ -10,6 +10,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.interfaces import Charts, Cluster, PlanLike
+from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets
@@ -52,10 +53,12 @@ class Schedule:
     removals: tuple[Step, ...] = ()
     #: parts of a release that other steps wait for instead of its end
     parts: dict[str, set[StepNeed]] = field(default_factory=dict)
-    #: nodes that are changed one after the other, and must take part in consensus before the next one
+    #: nodes that are changed one after the other, and must take part in the ledger before the next one
     in_turn: frozenset[str] = frozenset()
-    #: the event loop's time from which the next peer may stop. Written by each peer's step
-    next_peer_at: float = 0.0
+    #: by step, those of its needs that only have to end, with any result
+    after: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    #: permits the stops of nodes; None if no running node changes
+    stops: NodeStops | None = None
     #: validators that wait for the ledger of others before they start
     returning: ReturningValidators | None = None
 

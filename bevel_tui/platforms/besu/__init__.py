@@ -51,7 +51,6 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.besu.rules",
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "simulation": "bevel_tui.platforms.besu.simulated.programs",
-        "chart_patches": "bevel_tui.platforms.besu.chart_patches",
         "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.ethereum.history",

@@ -21,7 +21,6 @@ if TYPE_CHECKING:
         Certificates,
         ChangeRules,
         Changes,
-        ChartPatches,
         Charts,
         Connection,
         Contracts,
@@ -42,7 +41,6 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import Past
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
-    from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.pods import PodDefaults
     from bevel_tui.records.steps import Step
 
@@ -120,6 +118,8 @@ class Platform(PlatformNaming):
     charts' values.yaml. Other charts request nothing."""
     list_services: Callable[[Network, Sequence[LedgerNode]], Iterable[Service]] = lambda network, nodes: ()
     """(network, its releases) -> what the ledger offers, and which nodes that needs. Read it with `network.services`."""
+    known_peers_fact: str = ""
+    """The fact of a check with the number of other peers that a peer knows, as ``channel:number`` for each channel."""
     pod_defaults: PodDefaults | None = None
     """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()
@@ -223,11 +223,6 @@ class Platform(PlatformNaming):
     def adoption(self) -> Adoption | None:
         """Module `adoption`, if the platform has one."""
         return cast("Adoption | None", self._load_optional("adoption"))
-
-    def chart_patches(self) -> Mapping[str, Callable[[Tree], Tree]]:
-        """Patches of its charts, by the names in release steps."""
-        module = cast("ChartPatches | None", self._load_optional("chart_patches"))
-        return {} if module is None else module.PATCHES
 
     def steps(self, network: Network, past: Past, ports: PortMap) -> list[Step]:
         """The steps of a network with that past, without the gateways' steps."""

@@ -40,7 +40,6 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.corda.rules",
         "change_rules": "bevel_tui.platforms.corda.change_rules",
         "simulation": "bevel_tui.platforms.corda.simulated.programs",
-        "chart_patches": "bevel_tui.platforms.corda.chart_patches",
         "planner": "bevel_tui.platforms.corda.planner",
         "certificates": "bevel_tui.platforms.corda.certificates",
         "log_patterns": "bevel_tui.platforms.corda.log_patterns",

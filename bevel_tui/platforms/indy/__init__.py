@@ -57,7 +57,6 @@ PLATFORM = Platform(
         "change_rules": "bevel_tui.platforms.indy.change_rules",
         "simulation": "bevel_tui.platforms.indy.simulated.programs",
         "simulated_services": "bevel_tui.platforms.indy.simulated.services",
-        "chart_patches": "bevel_tui.platforms.indy.chart_patches",
         "connection": "bevel_tui.platforms.indy.connection",
         "planner": "bevel_tui.platforms.indy.planner",
         "changes": "bevel_tui.platforms.indy.network_changes",

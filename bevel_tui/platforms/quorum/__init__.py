@@ -38,7 +38,6 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.quorum.rules",
         "change_rules": "bevel_tui.platforms.ethereum.change_rules",
         "simulation": "bevel_tui.platforms.quorum.simulated.programs",
-        "chart_patches": "bevel_tui.platforms.quorum.chart_patches",
         "keys": "bevel_tui.platforms.quorum.keys",
         "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.quorum.planner",

@@ -43,7 +43,6 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.substrate.rules",
         "change_rules": "bevel_tui.platforms.substrate.change_rules",
         "simulation": "bevel_tui.platforms.substrate.simulated.programs",
-        "chart_patches": "bevel_tui.platforms.substrate.chart_patches",
         "planner": "bevel_tui.platforms.substrate.planner",
         "log_patterns": "bevel_tui.platforms.substrate.log_patterns",
         "faults": "bevel_tui.platforms.substrate.simulated.faults",

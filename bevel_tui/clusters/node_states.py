@@ -1,0 +1,157 @@
+"""Read whether the nodes of a ledger work: from their pods where this operator may, and otherwise at their endpoints."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from bevel_tui.clusters.connect_clusters import simulation_of
+from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.node_roles import (
+    START_REPORT,
+    count_led_channels,
+    find_consensus_container,
+    find_endorser,
+    list_consensus_sets,
+    reports_consensus,
+    reports_start,
+)
+from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.readiness import is_being_deleted
+from bevel_tui.network.model import Network
+from bevel_tui.network.stop_rule import State
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.objects import Object, find_condition, find_owner, has_ready_condition, parse_time
+from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
+
+#: the ends of the codes with which a gateway answers for a component that does not run
+_WITHOUT_BACKEND = ("-backend", "-closed")
+
+
+@dataclass(frozen=True, slots=True)
+class NodeReader:
+    """Reads the nodes of one network. `steps` are their releases by id, and `clusters` those that are connected."""
+
+    network: Network
+    steps: Mapping[str, ReleaseStep]
+    clusters: Mapping[str, Access]
+
+    async def read_states(self, nodes: Iterable[LedgerNode]) -> dict[LedgerNode, State]:
+        """The state of each node. Another operator's node is left out if there is no way to ask it."""
+        by_namespace: dict[tuple[str, str], list[LedgerNode]] = {}
+        for node in nodes:
+            by_namespace.setdefault((node.cluster, node.namespace), []).append(node)
+        parts = await gather_all(map(self._read_namespace, by_namespace.values()))
+        return {node: state for part in parts for node, state in part.items()}
+
+    async def _read_namespace(self, nodes: Sequence[LedgerNode]) -> dict[LedgerNode, State]:
+        access = self.clusters.get(nodes[0].cluster)
+        if access is not None:
+            try:
+                pods = await access.client.list("v1", "Pod", nodes[0].namespace)
+                return {node: await _judge_pods(access.client, self.steps[node.id], pods) for node in nodes}
+            except ApiError:
+                pass  # the endpoints may still answer
+        nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
+        return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
+
+    async def count_led_channels(self, node: LedgerNode) -> int:
+        """The number of channels that a node leads; 0 if that cannot be read."""
+        step = self.steps[node.id]
+        container, stateful_sets = find_consensus_container(step.chart), list_consensus_sets(step)
+        if container is None or not stateful_sets or node.cluster not in self.clusters:
+            return 0
+        try:
+            return await count_led_channels(self.clusters[node.cluster].client, stateful_sets[0], container)
+        except ApiError:
+            return 0
+
+    async def count_known_peers(self, peers: Sequence[LedgerNode]) -> dict[tuple[LedgerNode, str], int]:
+        """How many other peers each of these knows, by channel. Peers that do not tell are left out."""
+        fact = platform(self.network.platform.type).known_peers_fact
+        counts = {}
+        for peer, results in zip(peers, await gather_all(map(self._ask, peers)), strict=True):
+            for entry in " ".join(result.facts.get(fact, "") for result in results).split():
+                channel, _, count = entry.partition(":")
+                counts[peer, channel] = int(count)
+        return counts
+
+    def _list_endpoints(self, node: LedgerNode) -> list[Endpoint]:
+        """The endpoints that this machine can find by the preset alone. Their certificates are the owner's concern."""
+        return [
+            replace(endpoint, trust=None)
+            for endpoint in self.steps[node.id].endpoints
+            if endpoint.exposed and endpoint.address is None and not endpoint.node_port
+        ]
+
+    async def _ask(self, node: LedgerNode) -> list[CheckResult]:
+        """Probe a node's endpoints as a stranger, without any credentials."""
+        from bevel_tui.reachability.checks import check_cluster
+        from bevel_tui.reachability.dns.resolver import Resolver
+        from bevel_tui.reachability.protocols.dialer import Dialer
+
+        endpoints = self._list_endpoints(node)
+        if not endpoints:
+            return []
+        near = self.clusters.get(node.cluster) or next(iter(self.clusters.values()))
+        simulation = near.simulation and (await simulation_of(near.client) or near.simulation)
+        dialer = Dialer(dict(simulation.dial)) if simulation else Dialer()
+        authority = simulation.dns if simulation else None
+        checks = platform(self.network.platform.type).checks()
+        results = check_cluster(
+            node.cluster,
+            endpoints,
+            None,
+            addresses=(),
+            service_ports=None,
+            resolver=Resolver.choose(dialer, authority=authority, resolvers=self.network.dns.resolvers),
+            dialer=dialer,
+            trust={},
+            probes={**checks.probes, **checks.preliminary_probes},
+            timeout=self.network.probe.timeout,
+            foreign=True,
+        )
+        return [result async for result in results]
+
+
+def _judge_answers(results: Sequence[CheckResult]) -> State:
+    """A connection alone proves nothing, because the gateway accepts it."""
+    if any((result.code or "").endswith(_WITHOUT_BACKEND) for result in results):
+        return "down"
+    return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
+
+
+async def _judge_pods(client: Cluster, step: ReleaseStep, pods: Sequence[Object]) -> State:
+    """A pod is ready before its node takes part in the ledger, so a new one must also report that. Raises ApiError."""
+    voter, endorser = find_consensus_container(step.chart), find_endorser(step.chart)
+    ready_pods = [pod for pod in pods if has_ready_condition(pod) and not is_being_deleted(pod)]
+    for workload in list_workloads(step):
+        pod = next((pod for pod in ready_pods if _belongs_to(pod, workload)), None)
+        if pod is None:
+            return "down"
+        ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
+        if time.time() - ready_since > START_REPORT:
+            continue
+        if voter and not await reports_consensus(client, pod, voter):
+            return "unknown"
+        if endorser and not await reports_start(client, pod, endorser):
+            return "unknown"
+    return "working"
+
+
+def list_workloads(step: ReleaseStep) -> list[ObjectRef]:
+    """The workloads that make up the node. Deployments beside a StatefulSet are tools."""
+    stateful_sets, deployments = (
+        [item.ref for item in step.expects if item.ref.kind == kind] for kind in ("StatefulSet", "Deployment")
+    )
+    return list_consensus_sets(step) or stateful_sets or deployments
+
+
+def _belongs_to(pod: Object, workload: ObjectRef) -> bool:
+    kind, name = find_owner(pod) or ("", "")
+    return workload.name == (name.rpartition("-")[0] if kind == "ReplicaSet" else name)
