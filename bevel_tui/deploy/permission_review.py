@@ -139,7 +139,9 @@ async def review_permissions(ctx: RunContext, decisions: Mapping[str, Decision])
 
 def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> Iterator[str]:
     """Yield the settings with which the deployment needs fewer of the denied permissions."""
-    cluster = network.cluster(name)
+    cluster = next((cluster for cluster in network.clusters if cluster.name == name), None)
+    if cluster is None:  # the network is leaving it
+        return
     gateway = cluster.existing_gateway
     cluster_wide = {need.resource for need in denied if need.namespace is None}
     if "storageclasses" in cluster_wide and cluster.storage.provisioner is not None:

@@ -8,12 +8,11 @@ from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.fabric.channel_members import (
     Update,
+    UpdatePlanner,
     consenters_of_channel,
     list_orderers,
     majority,
     members_of_channel,
-    plan_member_updates,
-    plan_orderer_updates,
 )
 from bevel_tui.platforms.fabric.history import channels_of
 from tests.platforms.networks import fabric
@@ -29,6 +28,18 @@ def network(*participants: str, organizations: str = "abcde") -> Network:
             for name in organizations
         ],
     )
+
+
+def plan_member_updates(network, made, updates):
+    planner = UpdatePlanner(network, updates)
+    planner.plan_members(made)
+    return tuple(planner.updates), tuple(planner.unsigned)
+
+
+def plan_orderer_updates(network, made, updates):
+    planner = UpdatePlanner(network, updates)
+    planner.plan_orderers(made)
+    return tuple(planner.updates), tuple(planner.unsigned)
 
 
 @pytest.mark.parametrize(("count", "needed"), [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3)])
@@ -66,14 +77,15 @@ def test_members_who_are_gone_still_count() -> None:
     two = {"all": ("a", "b")}
     updates, unsigned = plan_member_updates(network("a", organizations="a"), two, ())
     assert updates == ()
-    assert [(one.organization, one.joins, one.needed, one.there) for one in unsigned] == [("b", False, 2, ("a",))]
+    assert [(one.update.organization, one.voters, one.update.signers) for one in unsigned] == [
+        ("b", ("a", "b"), ("a",))
+    ]
     _, unsigned = plan_member_updates(network("a", "d", organizations="ad"), two, ())
-    assert ("d", True, 2) in [(one.organization, one.joins, one.needed) for one in unsigned]
+    assert ("d", True) in [(one.update.organization, one.update.joins) for one in unsigned]
 
 
-def test_a_channel_that_is_new_or_gone_has_no_updates() -> None:
+def test_a_new_channel_has_no_updates() -> None:
     assert plan_member_updates(network("a", "b"), {}, ()) == ((), ())
-    assert plan_member_updates(network("a", "b"), {}, (Update("old", 1, "c", True, ("a",)),)) == ((), ())
 
 
 def test_updates_are_remembered() -> None:

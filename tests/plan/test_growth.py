@@ -68,7 +68,7 @@ def outcome(case: dict[str, Any]) -> dict[str, Any]:
     past = of_data(to_data(past), past.applied)  # as a cluster keeps it
     old = build(past.applied, past.after(past.applied))
     wanted = network(changed(document, case["change"]))
-    refused = list_effects(past, wanted)
+    refused = [one for one in list_effects(past, wanted) if one.is_guarded]
     anew: set[str] | None = {one.name for one in refused if one.kind == "move"}
     new = build(wanted, past.after(wanted))
     gone = find_removal_steps(old.steps, new.steps, anew=None if any(one.kind == "found" for one in refused) else anew)

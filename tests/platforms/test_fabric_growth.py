@@ -39,4 +39,4 @@ def test_the_flow_of_a_network_is_for_good() -> None:
     old, new = network("2.2.2", "a"), network("2.5.4", "a")
     (found,) = [c for c in list_effects(Past(old, old, {}), new) if c.path == "platform.version"]
     assert (found.before, found.after, found.kind) == ("2.2", "2.5", "never")
-    assert list_effects(Past(new, new, {}), new) == ()
+    assert list_effects(Past.of(new), new) == ()

@@ -6,6 +6,7 @@ from __future__ import annotations
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.rules import problems
@@ -46,6 +47,8 @@ def test_histories(data: st.DataObject, version: str) -> None:
         return
     past = Past.of(history[0])
     for network in history[1:]:
+        if any(effect.code == "too-few-signers" for effect in list_effects(past, network)):
+            continue
         before = past
         past = of_data(to_data(past.after(network)), network)
         assert past.after(network) == past

@@ -33,7 +33,8 @@ case "$1 $3" in
     cp "$RECORDED/$what.json" "$last" ;;
 esac
 """
-PEER = '#!/bin/sh\n[ "$2" = fetch ] && : > "$4"\necho "peer $*" >> "$CALLS"\n'
+#: the configuration block changes with each update
+PEER = '#!/bin/sh\necho "peer $*" >> "$CALLS"\n[ "$2" != fetch ] || grep "channel update" "$CALLS" > "$4" || :\n'
 
 
 class Job:
@@ -110,7 +111,7 @@ def test_the_last_one_submits_what_was_handed_on(job: Job) -> None:
     job.hand()
     done = job.run("brokerMSP", makes=False, submits=True, joins=True)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert job.calls == ["fetch", "signconfigtx", "fetch", "update"]
+    assert job.calls == ["fetch", "signconfigtx", "fetch", "update", "fetch"]
 
 
 def test_who_leaves_is_taken_out(job: Job) -> None:
@@ -180,7 +181,7 @@ def test_new_orderer_becomes_a_consenter_with_an_address(job: Job) -> None:
     assert endpoints == ["orderer1.supplychain-net:7050", f"{NEW}:7050"]
     job.hand()
     done = job.run("supplychainMSP", makes=False, submits=True, joins=True, orderer=NEW)
-    assert (done.returncode, job.calls[-1]) == (0, "update")
+    assert (done.returncode, job.calls[-2]) == (0, "update")
     other = job.run("supplychainMSP", makes=False, submits=True, joins=True, orderer="orderer5.supplychain-net")
     assert (other.returncode, job.calls[-1]) == (1, "fetch")
 

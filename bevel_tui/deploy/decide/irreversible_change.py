@@ -45,6 +45,9 @@ class IrreversibleChange:
     holder: str = ""
     #: a remaining ledger contains the address of the objects, or the certificates of the keys
     is_in_ledger: bool = False
+    #: the ledger goes on without the organization, which is in its genesis; the others can also remove its certificates
+    is_dispensable: bool = False
+    is_removable: bool = False
     #: the ledger lists the organization's nodes by name, or its legal name, and refuses them with other keys
     is_listed: bool = False
     is_name_taken: bool = False
@@ -54,6 +57,8 @@ class IrreversibleChange:
     has_other_content: bool = False
     #: the network's records, or the fingerprints on its objects, describe other keys or other clusters
     contradicts_records: bool = False
+    #: bundles of other operators report steps that have used the organization's certificates
+    is_known_to_others: bool = False
     #: no record says whether the organization was ever deployed
     lacks_records: bool = False
     #: only records tell of the network, and they do not identify any of these clusters

@@ -14,7 +14,7 @@ from typing import Literal, get_args
 
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange, Kind, StateKind
 from bevel_tui.kube.permit import Permit, Verb
-from bevel_tui.records.effects import CONTRACT, GENESIS
+from bevel_tui.records.effects import CHANNEL, CONTRACT, GENESIS
 from bevel_tui.records.errors import BevelError, Code
 
 #: the remedy for changes that only a new network could have
@@ -73,6 +73,11 @@ _RESTORE = "bevel-tui restore FILE --key KEY-FILE --context {context}"
 _NO_BACKUP = "Only if no backup of {organization} exists:"
 _NEW_KEYS = "a deployment would create new keys, which the ledger does not accept"
 _READMIT = WayOut(Cost.DATA, f"{_NO_BACKUP} remove {{organization}} from the preset, deploy, and add it again.")
+_GO_ON_WITHOUT = WayOut(
+    Cost.DATA,
+    f"{_NO_BACKUP} remove {{organization}} from the preset and deploy. The others keep the ledger, but are too few to "
+    "remove its certificates; `plan --diff` tells what they can no longer change.",
+)
 _NEW_SUBJECT = WayOut(
     Cost.DATA,
     f"{_NO_BACKUP} the ledger does not accept new keys for its legal name. Set a different `subject` for {{organization}} "
@@ -166,6 +171,16 @@ TABLE: tuple[Row, ...] = (
     ),
     _make_loss_row(
         "create-keys",
+        lambda change: change.is_known_to_others,
+        "the bundles of the other operators show that the ledger has its certificates, and would not accept new ones",
+        WayOut(
+            Cost.DATA,
+            f"{_NO_BACKUP} the other operators remove {{organization}} from the preset, deploy, and add it again. Then run "
+            "`bevel-tui destroy --purge-data --as {organization}`, and import their new bundles.",
+        ),
+    ),
+    _make_loss_row(
+        "create-keys",
         lambda change: change.lacks_records,
         "so are the network's records, which would show whether the organization was ever deployed",
         WayOut(
@@ -191,6 +206,8 @@ TABLE: tuple[Row, ...] = (
         _NEW_KEYS,
         WayOut(Cost.DATA, "If the keys are still in Vault, the charts can reuse them; deploy with {flags}."),
     ),
+    _make_loss_row("create-keys", lambda change: change.is_removable, _NEW_KEYS, _READMIT),
+    _make_loss_row("create-keys", lambda change: change.is_dispensable, _NEW_KEYS, _GO_ON_WITHOUT, _NEW_LEDGER),
     _make_loss_row(
         "create-keys",
         lambda change: change.permission == GENESIS,
@@ -204,6 +221,7 @@ TABLE: tuple[Row, ...] = (
         _NEW_KEYS,
         WayOut(Cost.DATA, f"{_NO_BACKUP} {{flags}} creates new keys for it."),
     ),
+    _make_loss_row("replace-key", lambda change: change.is_removable, _NEW_KEYS, _GO_ON, _READMIT),
     _make_loss_row(
         "replace-key",
         lambda change: change.permission == GENESIS and change.is_listed,
@@ -276,9 +294,20 @@ TABLE: tuple[Row, ...] = (
         "{subject}",
         (
             WayOut(Cost.NOTHING, "Correct the preset. The network keeps running unchanged."),
-            WayOut(Cost.NOTHING, "If the ledger has never committed the previous definition, add {flags}."),
+            WayOut(Cost.NOTHING, "If the ledger has another definition than the one described, add {flags}."),
         ),
         "The ledger would not accept this change of a contract.",
+    ),
+    Row(
+        "set-field",
+        lambda change: change.permission.startswith(CHANNEL),
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Undo the change in the preset."),
+            WayOut(Cost.DATA, "If the channel's configuration is not as described, add: {flags}"),
+        ),
+        "The channel does not allow this change.",
     ),
     Row("set-field", lambda change: True, "refuse", "{subject}", _CONSENT),
     Row(

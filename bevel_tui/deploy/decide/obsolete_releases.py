@@ -67,9 +67,10 @@ def find_removal_steps(
         for step in obsolete_steps
     }
     early: set[str] = set()
+    used_clusters = {step.cluster for step in new if step.organization is None}
     for step in obsolete_steps:
         # external-dns must remove the record while its controller still manages the old domain
-        withdrawn = isinstance(step, DnsStep) and step.mode == "external-dns"
+        withdrawn = isinstance(step, DnsStep) and step.mode == "external-dns" and step.cluster in used_clusters
         if (
             withdrawn
             or step.id in rebuilt_ids

@@ -35,7 +35,9 @@ async def list_for_deployment(run: Run, removed: Sequence[Step]) -> list[Irrever
     changes.append(IrreversibleChange(kind="use-data", steps=tuple(step.id for step in run.plan.steps)))
     unshared = [step for step in removed if not run.shared.used_by(step)]
     changes += destructive_changes.list_preset_changes(effects, unshared, staying)
-    left_clusters = run.clusters.keys() - {cluster_of(step) for step in run.plan.steps}
+    # an organization that leaves may have a last step in a cluster that the preset has dropped
+    used_clusters = {cluster_of(step) for step in run.plan.steps} & {cluster.name for cluster in run.network.clusters}
+    left_clusters = run.clusters.keys() - used_clusters
     try:
         for step in unshared:
             if isinstance(step, NamespaceStep) and not destructive_changes.begins_new_ledger(effects):

@@ -13,7 +13,13 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import cluster_identities, fingerprints, interrupted_checks, recorded_state
+from bevel_tui.clusters.state import (
+    cluster_identities,
+    fingerprints,
+    interrupted_checks,
+    received_bundles,
+    recorded_state,
+)
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.losses import derived_objects, mounted_objects
@@ -23,6 +29,7 @@ from bevel_tui.kube.readiness import is_being_deleted, judge_readiness
 from bevel_tui.network.change_rules import is_in_genesis
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.step_ids import release_id
@@ -31,7 +38,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, get_name
 from bevel_tui.records.shell import quoted
-from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
+from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 
 #: roles of nodes that other nodes do not know by their keys
 _REPLACEABLE = frozenset({"member", "peer"})
@@ -44,18 +51,19 @@ async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[Irreversi
     An organization that the preset moves to another place is not included. Raises BevelError.
     """
     former_organizations = {organization.name: organization for organization in before.applied.organizations}
+    steps = tuple(steps)
+    known_to_others = await _find_known_to_others(run, steps)
     candidates = [
         organization
         for organization in run.network.organizations
         if organization.managed
         and organization.cluster in run.clusters
-        and organization.name in (before.created or ())
+        and organization.name in {*(before.created or ()), *known_to_others}
         and organization.name in former_organizations
         and organization.cluster == former_organizations[organization.name].cluster
         and namespace_of(run.network, organization)
         == namespace_of(before.applied, former_organizations[organization.name])
     ]
-    steps = tuple(steps)
     if _are_records_restored(run):  # the backup may be older than some nodes of the preset
         known_ids = {step.id for step in steps}
         steps += tuple(s for s in run.plan.steps if s.id not in known_ids and not isinstance(s, PasswordsStep))
@@ -70,7 +78,12 @@ async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[Irreversi
     if not _has_records(run):
         first = founder(run.network).name
         return tuple(
-            replace(loss, lacks_records=loss.organization != first, consents=loss.consents | {loss.permission})
+            replace(
+                loss,
+                lacks_records=loss.organization != first,
+                is_known_to_others=loss.organization in known_to_others,
+                consents=loss.consents | {loss.permission},
+            )
             for loss in losses
         )
     if not losses:
@@ -81,6 +94,32 @@ async def find(run: Run, before: Past, steps: Iterable[Step]) -> tuple[Irreversi
     is_all_gone = sum(loss.subject == _EVERYTHING for loss in losses) == len(candidates)
     is_presumed = is_all_gone and set(uids.values()).isdisjoint(recorded_uids.values())
     return tuple(replace(loss, is_presumed=is_presumed) for loss in losses)
+
+
+async def _find_known_to_others(run: Run, steps: Sequence[Step]) -> set[str]:
+    """Return this operator's organizations whose certificates the ledger has according to imported bundles.
+
+    An operator who has lost its cluster has no other sign of this. Raises BevelError.
+    """
+    own_names = {each.name for each in run.network.organizations if each.managed} - {founder(run.network).name}
+    has_others = not all(each.managed for each in run.network.organizations)
+    if _has_records(run) or not has_others or not platform(run.network.platform.type).members_in_genesis:
+        return set()
+    try:
+        received = await received_bundles.read((each.client for each in run.clusters.values()), run.network.name)
+    except ApiError as error:
+        raise cluster_error(None, error) from None
+    awaited, known_names = awaited_steps(steps), set()
+    for name in own_names:
+        users = {s.id for s in steps if isinstance(s, HandoffStep) and (s.crossing, s.organization) == ("export", name)}
+        for step in steps:  # needs precede the steps that have them
+            if not step.managed and not users.isdisjoint(step.needs):
+                users.add(step.id)
+        reports = [step_id in received.done for step_id in users & awaited.keys()]
+        # after changes of the members, the genesis may contain an organization that has left and now joins anew
+        if any(reports) and (all(reports) or not received.memory[1]):
+            known_names.add(name)
+    return known_names
 
 
 def _add_other_clusters(
@@ -156,6 +195,8 @@ async def _examine_organization(
     permission = GENESIS if (is_listed or is_in_genesis(past, name)) and not in_vault else name
     is_name_taken = record.keeps_names and _has_same_subject(past, organization)
 
+    is_dispensable = record.members_in_genesis and permission == GENESIS and not is_founder
+
     def describe(subject: str, lack: str, permission: str) -> IrreversibleChange:
         return IrreversibleChange(
             kind="create-keys",
@@ -167,6 +208,8 @@ async def _examine_organization(
             permission=permission,
             is_in_ledger=bool(rules and rules.bound(past, name)),
             is_in_vault=in_vault,
+            is_dispensable=is_dispensable,
+            is_removable=is_dispensable and _can_be_removed(past, name),
             words={"network": run.network.name, "context": quoted(access.context), "lack": lack},
         )
 
@@ -213,6 +256,16 @@ async def _examine_organization(
             )
         )
     return tuple(lost_keys)
+
+
+def _can_be_removed(past: Past, name: str) -> bool:
+    """Whether the other organizations can take the certificates of this one out of the ledger."""
+    rules = platform(past.founding.platform.type).change_rules()
+    others = tuple(organization for organization in past.applied.organizations if organization.name != name)
+    without = past.applied.model_copy(update={"organizations": others})
+    if rules is None or any(effect.code == "too-few-consenters" for effect in rules.list_effects(past, without)):
+        return False
+    return rules.bound(past.after(without), name) is None
 
 
 async def _recall_secrets(run: Run, organization: Organization) -> set[str]:
@@ -370,6 +423,7 @@ async def find_unrecorded(run: Run) -> frozenset[str]:
     lost = absent & {each.name for each in marked}
     if marked:  # volumes only get a fingerprint when a genesis exists
         lost |= absent & {founder(run.network).name}
+    lost |= absent & await _find_known_to_others(run, run.plan.steps)
     if len(absent) < len(run.network.organizations):
         lost |= {name for name in absent if await _is_needed(run, name)}
     return frozenset(lost)

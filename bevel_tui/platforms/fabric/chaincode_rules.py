@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.fabric import names
 from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse, parse_policy
@@ -11,6 +12,12 @@ from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import UNUSABLE, Problem, YamlPath, error, warning
 from bevel_tui.records.spelling_suggestions import suggest_word
+
+#: the way on for a collection whose organizations leave
+KEEP_COLLECTION = (
+    "Fabric cannot remove a collection; if its organizations leave the channel, give it to one that stays, "
+    "which gets none of their private data"
+)
 
 
 def check_approvers(network: Network) -> Iterator[Problem]:
@@ -75,9 +82,12 @@ def check_collections(network: Network) -> Iterator[Problem]:
             if any(earlier.name == collection.name for earlier in chaincode.collections[:j]):
                 yield error("collection-duplicate", (*path, "name"), f"two collections are called {collection.name}")
             for channel in filter(participants_by_channel.__contains__, chaincode.channels):
-                yield from _check_members(
+                problems = _check_members(
                     collection.organizations, (channel,), participants_by_channel, (*path, "organizations")
                 )
+                is_orphaned = set(collection.organizations).isdisjoint(participants_by_channel[channel])
+                for problem in problems:
+                    yield replace(problem, message=f"{problem.message}. {KEEP_COLLECTION}") if is_orphaned else problem
 
 
 def check_policies(network: Network) -> Iterator[Problem]:

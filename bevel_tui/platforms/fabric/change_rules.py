@@ -1,184 +1,182 @@
-"""Changes that a running Fabric network does not support, with their reasons. Pure.
+"""What a deployment does to the channels of a running Fabric network, and the changes that they do not support. Pure.
 
-Members join and leave through updates of channel configurations (`channel_members`). This module refuses changes
-without a possible majority of signatures, and changes that channel updates cannot make. Each function is a rule.
+Members and orderers join and leave through updates of channel configurations (`channel_members`). Somebody can also
+update a channel without bevel-tui, so the user can overrule each refusal that rests on the record of a channel.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.permanent_facts import Past
-from bevel_tui.platforms.fabric.chaincode_change_rules import check_chaincodes
-from bevel_tui.platforms.fabric.channel_members import (
-    consenters_of_channel,
-    list_orderers,
-    members_of_channel,
-    plan_member_updates,
-    plan_orderer_updates,
-)
-from bevel_tui.platforms.fabric.history import channels_of
+from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
+from bevel_tui.platforms.fabric.channel_members import UnsignedUpdate, Update, find_owner, list_orderers, majority
+from bevel_tui.platforms.fabric.history import Channels, list_organizations_with_keys, plan_changes, read_facts
 from bevel_tui.platforms.fabric.images import read_state_database, read_version
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
-from bevel_tui.records.effects import GENESIS, Effect
+from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
 
 
 def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
-    """The effects from all rules."""
-    for rule in RULES:
-        yield from rule(past, wanted)
+    """The refusals, then what happens to the channels and the chaincodes."""
+    facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
+    yield from check_version(past, wanted)
+    yield from check_state_database(past, wanted)
+    yield from _check_orderer_counts(past, facts, wanted)
+    for channel in channels(wanted):
+        if channel.name in facts.participants:
+            yield from _check_raft_majority(past, facts, planned, wanted, channel.name)
+            yield from _check_member_keys(past, facts.list_members(channel.name), channel.name, channel.participants)
+        elif has_system_channel(wanted):
+            yield from _check_consortium(past, channel.name, channel.participants)
+    yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))
+    yield from _describe_channels(past, planned, wanted)
+    yield from list_chaincode_effects(past, facts.definitions, wanted)
 
 
-def check_orderer_counts(past: Past, wanted: Network) -> Iterator[Effect]:
+def _make_refusal(channel: str, code: str, before: str, after: str, reason: str) -> Effect:
+    return Effect(f"channel {channel}", before, after, "risk", f"{CHANNEL}{channel}", reason, code, channel)
+
+
+def _check_orderer_counts(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:
     """Channel updates can add and remove orderers only for organizations that have some already (2.5)."""
-    founding_counts = {
-        organization.name: fabric_roles(organization).orderers for organization in past.founding.organizations
-    }
+    names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
+    owners = {name: [find_owner(orderer) for orderer in facts.list_consenters(name)] for name in names}
+    for update in facts.updates:
+        if update.orderer and not update.joins and update.state != "done" and update.channel in owners:
+            owners[update.channel].append(update.organization)  # it may still be there
+    founding_owners = [find_owner(orderer) for orderer in list_orderers(past.founding)]
     for index, organization in enumerate(wanted.organizations):
-        count = fabric_roles(organization).orderers
-        previous_count = founding_counts.get(organization.name, 0)
-        if count == previous_count or (count and previous_count and not has_system_channel(wanted)):
+        name, count = organization.name, fabric_roles(organization).orderers
+        counts = [each.count(name) for each in owners.values()] or [founding_owners.count(name)]
+        if count == max(counts) == min(counts) or (count and min(counts) and not has_system_channel(wanted)):
             continue
-        yield Effect(
-            f"organizations[{index}].fabric.orderers",
-            str(previous_count),
-            str(count),
-            "found",
-            GENESIS,
-            "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
-            "block; Bevel has playbooks for this task, but no chart"
-            if has_system_channel(wanted)
-            else "the configuration of every channel lists the organizations that run orderers; "
-            "you can change only the number of orderers in these organizations",
+        if count and name in founding_owners and not has_system_channel(wanted):
+            for channel in (channel for channel, each in owners.items() if name not in each):
+                reason = f"{name} has left the orderers of {channel}, and can take part again only with peers"
+                yield _make_refusal(channel, "orderers-left", "0 orderers", str(count), reason)
+        elif count or name in list_organizations_with_keys(past):
+            yield Effect(
+                f"organizations[{index}].fabric.orderers",
+                str(max(counts)),
+                str(count),
+                "found",
+                GENESIS,
+                "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
+                "block; Bevel has playbooks for this task, but no chart"
+                if has_system_channel(wanted)
+                else "the configuration of every channel lists the organizations that run orderers; you can change "
+                "the number of their orderers, or remove such an organization from the preset",
+            )
+
+
+def _check_raft_majority(
+    past: Past, facts: Channels, planned: Channels, wanted: Network, channel: str
+) -> Iterator[Effect]:
+    """More than half of the consenters must run, for the updates and after them."""
+    for ledger, network in ((facts, past.add_leaving(wanted)), (planned, wanted)):
+        consenters, names = ledger.list_consenters(channel), {one.name for one in network.organizations}
+        running = sum(find_owner(orderer) in names for orderer in consenters)
+        if 0 < running < majority(consenters):
+            reason = (
+                f"{running} of {len(consenters)} orderers are not a majority, so {channel} would no longer accept "
+                "transactions; first reduce the number of orderers in the organization that is leaving, then deploy"
+            )
+            yield _make_refusal(channel, "too-few-consenters", f"{len(consenters)} orderers", str(running), reason)
+            return
+
+
+def _check_member_keys(past: Past, members: Sequence[str], channel: str, wanted: Sequence[str]) -> Iterator[Effect]:
+    """An organization that a channel still contains cannot return with new keys."""
+    for name in sorted({*wanted} & {*members} - list_organizations_with_keys(past)):
+        reason = (
+            f"{name} left the network, but {channel} still has its old certificates: use a different name for the "
+            "organization, or create another channel"
         )
+        yield _make_refusal(channel, "old-certificates", ", ".join(members), ", ".join(wanted), reason)
 
 
-def check_orderer_signatures(past: Past, wanted: Network) -> Iterator[Effect]:
-    """More than half of the orderer organizations must sign a change of orderers."""
-    first_consenters = {
-        channel.name: channels_of(past).consenters[channel.name]
-        for channel in channels(wanted)
-        if channel.name in channels_of(past).consenters
-    }
-    for update in plan_orderer_updates(wanted, first_consenters, channels_of(past).updates)[1]:
-        if update.joins:
-            yield Effect(
-                f"channel {update.channel}",
-                "orderers",
-                update.orderer,
-                "never",
-                "",
-                f"{update.orderer} can become an orderer only if {update.needed} of {', '.join(update.members)} sign "
-                f"the update (still in the network: {', '.join(update.there) or 'none'})",
-            )
-
-
-def check_raft_majority(past: Past, wanted: Network) -> Iterator[Effect]:
-    """The orderers of a removed organization stay consenters. Without more than half of the consenters, Raft has no
-    leader."""
-    first_consenters = {
-        c.name: channels_of(past).consenters[c.name] for c in channels(wanted) if c.name in channels_of(past).consenters
-    }
-    updates, _ = plan_orderer_updates(wanted, first_consenters, channels_of(past).updates)
-    present_orderers = set(list_orderers(wanted))
-    for channel in first_consenters:
-        channel_consenters = consenters_of_channel(channel, first_consenters, updates)
-        alive = [name for name in channel_consenters if name in present_orderers]
-        if channel_consenters and len(alive) * 2 <= len(channel_consenters) and present_orderers:
-            yield Effect(
-                f"channel {channel}",
-                f"{len(channel_consenters)} orderers",
-                f"{len(alive)} of them",
-                "never",
-                "",
-                f"{len(alive)} of {len(channel_consenters)} orderers are not a majority, so {channel} would no longer "
-                "accept transactions; first reduce the number of orderers in the organization that is leaving, then deploy",
-            )
-
-
-def check_member_signatures(past: Past, wanted: Network) -> Iterator[Effect]:
-    """More than half of a channel's members must sign a new member's update, including members that have left."""
-    first_participants = {
-        channel.name: channels_of(past).participants[channel.name]
-        for channel in channels(wanted)
-        if channel.name in channels_of(past).participants
-    }
-    participants = {channel.name: channel.participants for channel in channels(wanted)}
-    for update in plan_member_updates(wanted, first_participants, channels_of(past).updates)[1]:
-        if update.joins:
-            yield Effect(
-                f"channel {update.channel}",
-                ", ".join(update.members),
-                ", ".join(participants[update.channel]),
-                "never",
-                "",
-                f"{update.organization} can join only if {update.needed} of the channel's members "
-                f"({', '.join(update.members)}) sign the update (still in the network: "
-                f"{', '.join(update.there) or 'none'}). The configuration still lists members that left without a "
-                f"channel update. Create another channel for {update.organization}",
-            )
-
-
-def check_member_keys(past: Past, wanted: Network) -> Iterator[Effect]:
-    """An organization that a channel still contains cannot return with new keys, because the channel has its old
-    certificates.
-
-    After `destroy`, `past.applied` is the founding network. `past.joined` still has all organizations of the last
-    deployment, whose keys are kept.
-    """
-    with_keys = {organization.name for organization in past.applied.organizations} | past.joined.keys()
-    for channel in channels(wanted):
-        channel_members = members_of_channel(channel.name, channels_of(past).participants, channels_of(past).updates)
-        for name in channel.participants:
-            if name in channel_members and name not in with_keys:
-                yield Effect(
-                    f"channel {channel.name}",
-                    ", ".join(channel_members),
-                    ", ".join(channel.participants),
-                    "never",
-                    "",
-                    f"{name} left the network, but {channel.name} still has its old certificates: use a different name "
-                    "for the organization, or create another channel",
-                )
-
-
-def check_consortium(past: Past, wanted: Network) -> Iterator[Effect]:
+def _check_consortium(past: Past, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
     """2.2: a new channel can contain only members of the system channel's consortium."""
-    if not has_system_channel(wanted):
-        return
-    first = channels(past.founding)[0].participants
-    for channel in channels(wanted):
-        lacking = [name for name in channel.participants if name not in first]
-        if channel.name not in channels_of(past).participants and lacking:
-            yield Effect(
-                f"channel {channel.name}",
-                "none",
-                ", ".join(channel.participants),
-                "never",
-                "",
-                f"{', '.join(lacking)} joined after the genesis was created: with Fabric 2.2, a new channel can include "
-                "only members of the system channel's consortium. Create the channel with only consortium members, "
-                "then add the other organizations",
-            )
+    if lacking := [name for name in participants if name not in channels(past.founding)[0].participants]:
+        reason = (
+            f"{', '.join(lacking)} joined after the genesis was created: with Fabric 2.2, a new channel can include "
+            "only members of the system channel's consortium. Create the channel with only consortium members, "
+            "then add the other organizations"
+        )
+        yield _make_refusal(channel, "outside-consortium", "none", ", ".join(participants), reason)
 
 
-def known_in(past: Past, organization: str) -> tuple[str, ...]:
-    """The channels that contain an organization's certificates. They are valid only for its present place."""
-    return tuple(
-        c
-        for c in channels_of(past).participants
-        if organization in members_of_channel(c, channels_of(past).participants, channels_of(past).updates)
-    )
+def _describe_unsigned(past: Past, unsigned: UnsignedUpdate) -> Iterator[Effect]:
+    """A join without a majority is refused. A removal is left out, and the run that asks for it says so."""
+    update, voters = unsigned.update, ", ".join(unsigned.voters)
+    name, channel = update.organization, update.channel
+    lack = f"{majority(unsigned.voters)} of {voters} must sign, and only {', '.join(update.signers) or 'nobody'} can"
+    if update.joins:
+        reason = (
+            f"{update.orderer or name} cannot join: {lack}. The configuration also lists organizations that left without a "
+            "channel update. Create another channel"
+        )
+        yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
+    elif name not in past.joined and past.stage == "complete":
+        return  # it left in an earlier run
+    elif update.orderer and f"{name}/{update.orderer}" in list_orderers(past.applied):
+        sentence = (
+            f"{update.orderer} of {name} stays a consenter of channel {channel} and counts as failed: {lack}. "
+            "The channel's orderers cannot change again"
+        )
+        yield make_effect("consenter-stays", name, sentence, "warning")
+    elif not update.orderer and any(c.name == channel and name in c.participants for c in channels(past.applied)):
+        sentence = f"{name} stays in channel {channel}, and its keys stay valid there: {lack}. Nobody can join it again"
+        yield make_effect("member-stays", name, sentence, "warning")
+
+
+def _describe_channels(past: Past, planned: Channels, wanted: Network) -> Iterator[Effect]:
+    names = {channel.name for channel in channels(wanted)}
+    for name in planned.new_channels:
+        yield make_effect(
+            "channel-created", name, f"channel {name} is created for {', '.join(planned.participants[name])}"
+        )
+    for channel in channels(past.applied):
+        if channel.name not in names and channel.name in planned.participants:
+            sentence = f"bevel-tui no longer manages channel {channel.name}; its orderers and peers keep it"
+            yield make_effect("channel-unmanaged", channel.name, sentence, "warning")
+    for update in planned.updates:
+        if update.state != "done" and update.channel in names:
+            yield _describe_update(update)
+    if has_system_channel(wanted):
+        staying = {organization.name for organization in wanted.organizations}
+        for orderer in list_orderers(past.applied):
+            owner, _, name = orderer.partition("/")
+            if owner not in staying:
+                sentence = f"{name} of {owner} stays a consenter and counts as failed: Fabric 2.2 keeps its orderers"
+                yield make_effect("consenter-stays", owner, sentence, "warning")
+
+
+def _describe_update(update: Update) -> Effect:
+    name, channel, orderer = update.organization, update.channel, update.orderer
+    if orderer and update.joins:
+        return make_effect("consenter-joins", name, f"{orderer} of {name} becomes a consenter of channel {channel}")
+    if orderer:
+        return make_effect("consenter-leaves", name, f"{orderer} of {name} leaves the consenters of channel {channel}")
+    if update.joins:
+        return make_effect("member-joins", name, f"{name} joins channel {channel} and can read its history")
+    return make_effect("member-leaves", name, f"{name} leaves channel {channel}")
 
 
 def bound(past: Past, organization: str) -> str | None:
-    """An organization cannot move while channels contain its certificates."""
-    channel_names = known_in(past, organization)
-    if not channel_names:
+    """An organization cannot move while channels contain its certificates. They are valid only for its present place."""
+    facts = read_facts(past)
+    names = [
+        channel.name
+        for channel in channels(past.applied)
+        if organization in (*facts.list_members(channel.name), *map(find_owner, facts.list_consenters(channel.name)))
+    ]
+    if not names:
         return None
     return (
-        f"the configuration of {', '.join(channel_names)} contains the certificates of {organization}, which would change: "
+        f"the configuration of {', '.join(names)} contains the certificates of {organization}, which would change: "
         "remove the organization from the preset, deploy, and then add it again"
     )
 
@@ -197,16 +195,3 @@ def check_state_database(past: Past, wanted: Network) -> Iterator[Effect]:
     if old_database != new_database:
         reason = "the peers' volumes contain the state in this database, and a chaincode's queries depend on it"
         yield Effect("platform.state_database", old_database, new_database, "found", GENESIS, reason)
-
-
-RULES = (
-    check_version,
-    check_state_database,
-    check_orderer_counts,
-    check_orderer_signatures,
-    check_raft_majority,
-    check_member_signatures,
-    check_member_keys,
-    check_consortium,
-    check_chaincodes,
-)

@@ -3,18 +3,25 @@
 A channel's configuration contains its members and its orderers. The policy for changes of both is ``MAJORITY
 Admins``: more than half of the members, or of the orderer organizations, must sign an update. Organizations that no
 longer answer count, too. Each update is stored with its signers, because the next one starts from its result.
+
+The Jobs of an update do nothing if the configuration is as wanted. So an update with an unknown result counts as done:
+both its repetition and its opposite are safe.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Literal
 
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, orderer_name
 from bevel_tui.records.network import Network
 
-#: participants of each channel at its creation
+#: participants or orderers of each channel at its creation
 NamesByChannel = Mapping[str, tuple[str, ...]]
+
+#: ``planned``: the present run makes the change. ``prepared``: some of its releases exist, but the ledger is unchanged
+State = Literal["planned", "prepared", "unknown", "done"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +29,8 @@ class Update:
     """An organization that joins or leaves an existing channel with the `number`-th update of the channel. With
     `orderer`, it is about this orderer's release.
 
-    The `signers` sign in order, and the last one submits the update.
+    The `signers` sign in order, and the last one submits the update. Until it is done, it keeps the update about the
+    same subject that it `replaces`.
     """
 
     channel: str
@@ -31,32 +39,26 @@ class Update:
     joins: bool
     signers: tuple[str, ...]
     orderer: str = ""
+    state: State = field(default="planned", compare=False)
+    replaces: Update | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def release(self) -> str:
+        """The name of its release in the namespace of each signer."""
+        return f"{self.channel}-update-{self.number}"
+
+    @property
+    def subject(self) -> tuple[str, str, str]:
+        """Only the last update about a subject is stored."""
+        return self.channel, self.organization, self.orderer
 
 
 @dataclass(frozen=True, slots=True)
 class UnsignedUpdate:
-    """An update without a majority: `needed` of `members_of_channel` must sign, and only `there` are in the network."""
+    """An update without a majority: more than half of `voters` must sign, and only its signers can."""
 
-    channel: str
-    organization: str
-    joins: bool
-    members: tuple[str, ...]
-    needed: int
-    there: tuple[str, ...]
-    orderer: str = ""
-
-
-def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
-    """The organizations in a channel's configuration."""
-    organizations = dict.fromkeys(made.get(channel, ()))
-    for update in updates:
-        if update.orderer:
-            continue
-        if update.channel == channel and update.joins:
-            organizations[update.organization] = None
-        elif update.channel == channel:
-            organizations.pop(update.organization, None)
-    return tuple(organizations)
+    update: Update
+    voters: tuple[str, ...]
 
 
 def majority(members: Collection[object]) -> int:
@@ -64,56 +66,26 @@ def majority(members: Collection[object]) -> int:
     return len(members) // 2 + 1
 
 
-def plan_member_updates(
-    network: Network, made: NamesByChannel, updates: Sequence[Update]
-) -> tuple[tuple[Update, ...], tuple[UnsignedUpdate, ...]]:
-    """The updates that give the channels the participants in `network`, and those without a majority.
-
-    Only the last update of each organization in a channel is stored. Channels that are not in `made` need none.
-    """
-    present_organizations = [organization.name for organization in network.organizations]
-    all_updates, unsigned = list(updates), []
-    for channel in channels(network):
-        if channel.name not in made:
-            continue
-        for name, joins in _list_changes(channel.participants, members_of_channel(channel.name, made, all_updates)):
-            channel_members = members_of_channel(channel.name, made, all_updates)
-            needed = majority(channel_members)
-            # organizations that leave sign last, so that others decide if possible
-            possible_signers = sorted(
-                (member for member in channel_members if member in present_organizations),
-                key=lambda member: member == name,
-            )
-            if len(possible_signers) < needed:
-                unsigned.append(
-                    UnsignedUpdate(channel.name, name, joins, channel_members, needed, tuple(possible_signers))
-                )
-                continue
-            all_updates = _add_update(
-                all_updates, Update(channel.name, 0, name, joins, tuple(possible_signers[:needed]))
-            )
-    channel_names = {channel.name for channel in channels(network)}
-    return tuple(u for u in all_updates if u.channel in channel_names), tuple(unsigned)
+def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
+    """The organizations in a channel's configuration."""
+    changes = ((u.organization, u.joins) for u in updates if u.channel == channel and not u.orderer)
+    return _apply_changes(made.get(channel, ()), changes)
 
 
-def _list_changes(new_members: Sequence[str], old_members: Sequence[str]) -> Iterator[tuple[str, bool]]:
-    """Changes of members. Removals come first, because fewer signatures are necessary afterwards."""
-    yield from ((name, False) for name in old_members if name not in new_members)
-    yield from ((name, True) for name in new_members if name not in old_members)
+def consenters_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
+    """The orderers in a channel's configuration, in the same format as `list_orderers`."""
+    changes = ((f"{u.organization}/{u.orderer}", u.joins) for u in updates if u.channel == channel and u.orderer)
+    return _apply_changes(made.get(channel, ()), changes)
 
 
-def _add_update(updates: Iterable[Update], new: Update) -> list[Update]:
-    """The updates with one more, numbered. It replaces earlier updates about the same subject."""
-    earlier_updates = list(updates)
-    number = 1 + max((u.number for u in earlier_updates if u.channel == new.channel), default=0)
-    subject = (new.channel, new.organization, new.orderer)
-    return [
-        *(u for u in earlier_updates if (u.channel, u.organization, u.orderer) != subject),
-        replace(new, number=number),
-    ]
-
-
-# ---------------------------------------------------------------- orderers
+def _apply_changes(first_names: Iterable[str], changes: Iterable[tuple[str, bool]]) -> tuple[str, ...]:
+    names = dict.fromkeys(first_names)
+    for name, joins in changes:
+        if joins:
+            names[name] = None
+        else:
+            names.pop(name, None)
+    return tuple(names)
 
 
 def list_orderers(network: Network) -> tuple[str, ...]:
@@ -126,55 +98,116 @@ def list_orderers(network: Network) -> tuple[str, ...]:
     )
 
 
-def consenters_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
-    """The orderers in a channel's configuration, in the same format as `list_orderers`."""
-    orderer_names = dict.fromkeys(made.get(channel, ()))
-    for update in updates:
-        if update.channel == channel and update.orderer:
-            name = f"{update.organization}/{update.orderer}"
-            if update.joins:
-                orderer_names[name] = None
-            else:
-                orderer_names.pop(name, None)
-    return tuple(orderer_names)
+def find_owner(orderer: str) -> str:
+    """The organization of one of `list_orderers`."""
+    return orderer.partition("/")[0]
 
 
-def plan_orderer_updates(
-    network: Network, made: NamesByChannel, updates: Sequence[Update]
-) -> tuple[tuple[Update, ...], tuple[UnsignedUpdate, ...]]:
-    """The updates that make all orderers of `network` consenters of every channel, one at a time as Raft requires,
-    and those without a majority.
+def list_ordering_organizations(channel: str, made: NamesByChannel, updates: Sequence[Update]) -> tuple[str, ...]:
+    """The organizations in a channel's group of orderers. One leaves the group with its last consenter."""
+    owners = {find_owner(name) for name in consenters_of_channel(channel, made, updates)}
+    return tuple(name for name in dict.fromkeys(map(find_owner, made.get(channel, ()))) if name in owners)
 
-    Only organizations that have orderers already can change them: others are not in the channel's orderer group.
-    `made`: the orderers of each channel at its creation. Fabric 2.5 only, because with 2.2 the system channel would
-    need the change, too.
+
+def withdraw_update(update: Update) -> tuple[Update, ...]:
+    """What the record contains instead of an update that has not happened."""
+    return () if update.replaces is None else (update.replaces,)
+
+
+class UpdatePlanner:
+    """Adds the updates that give the channels the members and orderers of a network.
+
+    `leaving` are organizations outside the network that still sign. `returning` have new keys, so a channel that lists
+    them needs them again. `used_numbers` are the highest numbers of withdrawn updates, whose releases may still exist.
     """
-    if has_system_channel(network):
-        return tuple(updates), ()
-    all_updates, unsigned = list(updates), []
-    present_organizations = {organization.name for organization in network.organizations}
-    for channel in channels(network):
-        if channel.name not in made:
-            continue
-        groups = tuple(dict.fromkeys(name.partition("/")[0] for name in made[channel.name]))
-        channel_consenters = consenters_of_channel(channel.name, made, all_updates)
-        wanted_consenters = [name for name in list_orderers(network) if name.partition("/")[0] in groups]
-        changes = [(n, True) for n in wanted_consenters if n not in channel_consenters] + [
-            (n, False) for n in channel_consenters if n not in wanted_consenters
-        ]
-        for name, joins in changes:
-            owner, _, orderer = name.partition("/")
-            needed = majority(groups)
-            # the orderer's owner has its certificate, and must also sign for its addresses
-            possible_signers = sorted(
-                (group for group in groups if group in present_organizations), key=lambda group: group != owner
-            )
-            if owner not in present_organizations or len(possible_signers) < needed:
-                unsigned.append(
-                    UnsignedUpdate(channel.name, owner, joins, groups, needed, tuple(possible_signers), orderer)
-                )
+
+    def __init__(
+        self,
+        network: Network,
+        updates: Iterable[Update],
+        leaving: Collection[str] = (),
+        returning: Collection[str] = (),
+        used_numbers: Mapping[str, int] | None = None,
+    ) -> None:
+        self.updates: list[Update] = []
+        self.unsigned: list[UnsignedUpdate] = []
+        #: prepared updates that the network does not need any more
+        self.withdrawn: list[Update] = []
+        self._network, self._leaving, self._returning = network, leaving, returning
+        self._used_numbers = used_numbers or {}
+        self._staying = {organization.name: organization for organization in network.organizations}
+        for update in updates:
+            can_end = all(name in self._staying or name in leaving for name in update.signers)
+            if update.state == "prepared" or (update.state == "unknown" and not can_end):
+                self.withdrawn.append(update)
+                self.updates += withdraw_update(update)
+            else:
+                self.updates.append(update)
+
+    def plan_members(self, made: NamesByChannel) -> None:
+        """Removals come first, because fewer signatures are necessary afterwards. Channels outside `made` need none."""
+        for channel in channels(self._network):
+            if channel.name not in made:
                 continue
-            all_updates = _add_update(
-                all_updates, Update(channel.name, 0, owner, joins, tuple(possible_signers[:needed]), orderer)
-            )
-    return tuple(all_updates), tuple(unsigned)
+            wanted = [name for name in channel.participants if name in self._staying]
+            present = members_of_channel(channel.name, made, self.updates)
+            changes = [(name, False) for name in present if name not in wanted]
+            changes += [(name, True) for name in wanted if name not in present or name in self._returning]
+            for name, joins in changes:
+                others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
+                # an organization that leaves signs last, so that others decide if possible
+                self._add(Update(channel.name, 0, name, joins, ()), others if joins else [*others, name])
+
+    def plan_orderers(self, made: NamesByChannel) -> None:
+        """Change one consenter at a time, as Raft requires.
+
+        Only organizations in the channel's group of orderers can get more. Fabric 2.2 gets no updates, because its
+        system channel would need them, too.
+        """
+        if has_system_channel(self._network):
+            return
+        for channel in channels(self._network):
+            if channel.name not in made:
+                continue
+            present = consenters_of_channel(channel.name, made, self.updates)
+            owners = {*map(find_owner, present)}
+            owners |= {
+                u.organization for u in self.updates if u.channel == channel.name and u.orderer and u.state == "unknown"
+            }
+            wanted = [name for name in list_orderers(self._network) if find_owner(name) in owners]
+            changes = [(name, True) for name in wanted if name not in present]
+            changes += [(name, False) for name in present if name not in wanted and find_owner(name) in self._staying]
+            # the Jobs of an organization that leaves use its first orderer, which therefore goes last
+            changes += [(name, False) for name in reversed(present) if find_owner(name) not in self._staying]
+            for name, joins in changes:
+                owner, _, orderer = name.partition("/")
+                group = list_ordering_organizations(channel.name, made, self.updates)
+                others = [other for other in group if other != owner]
+                # the owner has the orderer's certificate and signs for its addresses; it never submits its own removal
+                self._add(Update(channel.name, 0, owner, joins, (), orderer), [owner, *others])
+
+    def _add(self, update: Update, voters: Sequence[str]) -> None:
+        """Add an update with its signers. Without a majority, a join is still tried: the record may be wrong."""
+        needed = majority(voters)
+        signers = [name for name in voters if name in self._staying]
+        # other operators do not plan the Jobs of an organization that their preset lacks
+        if len(signers) < needed and all(self._staying[name].managed for name in signers):
+            signers = [name for name in voters if name in self._staying or name in self._leaving]
+        update = replace(update, signers=tuple(signers[:needed]))
+        if len(signers) < needed:
+            self.unsigned.append(UnsignedUpdate(update, tuple(voters)))
+            if not update.joins or not signers:
+                return
+        earlier = next((other for other in self.updates if other.subject == update.subject), None)
+        update = replace(update, number=self._choose_number(update), replaces=earlier)
+        self.updates = [*(other for other in self.updates if other is not earlier), update]
+
+    def _choose_number(self, update: Update) -> int:
+        """The number of the same prepared update, whose signatures are still valid, or else a new one."""
+        last = max((other.number for other in self.updates if other.channel == update.channel), default=0)
+        for prepared in self.withdrawn:
+            if prepared.number > last and prepared == replace(update, number=prepared.number):
+                self.withdrawn.remove(prepared)
+                return prepared.number
+        withdrawn_numbers = [other.number for other in self.withdrawn if other.channel == update.channel]
+        return 1 + max(last, self._used_numbers.get(update.channel, 0), *withdrawn_numbers)

@@ -38,13 +38,15 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     release, namespace = chart.release, chart.namespace
     makes, submits, joins = chart.on("update.makes"), chart.on("update.submits"), chart.on("update.joins")
     orderer, batch = chart.text("update.orderer"), chart.text("update.batch")
-    subject = "batch" if batch else "orderer" if orderer else "member"
+    leaver = chart.text("update.leaver")
+    subject = "batch" if batch else "orderer" if orderer else "group" if leaver else "member"
     host, _, port = orderer.partition(":")
     environment = {
         "CHANNEL_NAME": chart.text("update.channel"),
         "MEMBER": chart.text("update.member"),
         "JOINS": "true" if joins else "false",
         **({"ORDERER_HOST": host, "ORDERER_PORT": port} if orderer else {}),
+        **({"ORDERER_NAME": leaver} if leaver else {}),
         **({"BATCH": batch} if batch else {}),
         "ORDERER_URL": chart.text("peer.ordererAddress"),
         "ORDERER_CA": "/orderer/tls/cacert",

@@ -1,84 +1,324 @@
 """Permanent facts of a running Fabric network: its channels at their creation, the updates of their
-configurations, and the sequences of its chaincodes."""
+configurations, and the definitions of its chaincodes.
+
+`after` marks what a run adds as planned, and `settle` judges only that. Older facts do not depend on releases, which
+`destroy` removes. A channel that leaves the preset stays in the record, because the orderers keep it.
+"""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
 
+from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, Past
-from bevel_tui.platforms.fabric.channel_members import Update, list_orderers, plan_member_updates, plan_orderer_updates
-from bevel_tui.platforms.fabric.definitions.sequences import Sequences, SequencesByPlace, record_sequences
-from bevel_tui.platforms.fabric.names import channels
-from bevel_tui.records.network import Network
+from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.platforms.fabric.channel_members import (
+    NamesByChannel,
+    State,
+    Update,
+    UpdatePlanner,
+    consenters_of_channel,
+    find_owner,
+    list_orderers,
+    members_of_channel,
+    withdraw_update,
+)
+from bevel_tui.platforms.fabric.definitions import committed
+from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions
+from bevel_tui.platforms.fabric.names import channels, releases_by_role
+from bevel_tui.records.network import Network, Organization
+
+Releases = Mapping[str, Installed]
+_UNSEEN = Installed("begun")
 
 
 @dataclass(frozen=True, slots=True)
 class Channels:
     """By channel: its participants and orderers at its creation. `updates`: later changes of both."""
 
-    participants: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    consenters: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    participants: NamesByChannel = field(default_factory=dict)
+    consenters: NamesByChannel = field(default_factory=dict)
     updates: tuple[Update, ...] = ()
-    sequences: SequencesByPlace = field(default_factory=dict)
+    definitions: Definitions = field(default_factory=dict)
+    #: channels that no orderer is known to have; a prepared one has its genesis block
+    new_channels: Mapping[str, State] = field(default_factory=dict, compare=False)
+    #: as in `UpdatePlanner`
+    used_numbers: Mapping[str, int] = field(default_factory=dict)
+    #: an earlier version stored the record, which does not tell plans from facts
+    is_presumed: bool = False
+
+    def list_members(self, channel: str) -> tuple[str, ...]:
+        """The organizations in a channel's configuration."""
+        return members_of_channel(channel, self.participants, self.updates)
+
+    def list_consenters(self, channel: str) -> tuple[str, ...]:
+        """The orderers in a channel's configuration, as ``organization/release``."""
+        return consenters_of_channel(channel, self.consenters, self.updates)
 
 
 def channels_of(past: Past) -> Channels:
-    """The channels in a past. Empty for a new network."""
+    """The channels in a past, as its plan needs them. Empty for a new network."""
     return past.ledger if isinstance(past.ledger, Channels) else Channels()
+
+
+def read_facts(past: Past) -> Channels:
+    """The channels as the next deployment finds them. What nobody has settled otherwise has happened."""
+    return _confirm(_presume(past), {"planned"})
+
+
+def _presume(past: Past) -> Channels:
+    ledger = channels_of(past)
+    if not ledger.is_presumed:
+        return ledger
+    return replace(
+        ledger, definitions=committed.presume_definitions(ledger.definitions, past.applied), is_presumed=False
+    )
+
+
+def _confirm(ledger: Channels, states: set[State]) -> Channels:
+    """The record in which all changes with these states are done."""
+    return replace(
+        ledger,
+        updates=tuple(replace(u, state="done", replaces=None) if u.state in states else u for u in ledger.updates),
+        definitions={
+            place: replace(one, state="done", replaces=None) if one.state in states else one
+            for place, one in ledger.definitions.items()
+        },
+        new_channels={name: state for name, state in ledger.new_channels.items() if state not in states},
+    )
 
 
 def after(past: Past, network: Network) -> Channels:
     """The history after a deployment of `network`."""
-    old_channels = channels_of(past)
-    participants = {
-        channel.name: old_channels.participants.get(channel.name, channel.participants) for channel in channels(network)
+    return plan_changes(past, network)[0]
+
+
+def plan_changes(past: Past, network: Network) -> tuple[Channels, UpdatePlanner]:
+    """The result of `after`, and the planner, which knows the updates that lack signatures."""
+    wanted = {channel.name: channel.participants for channel in channels(network)}
+    facts = read_facts(past)
+    facts = _forget_channels(facts, facts.new_channels.keys() - wanted.keys())
+    names = {organization.name for organization in network.organizations}
+    planner = UpdatePlanner(
+        network,
+        _drop_departed_signers(facts.updates, names),
+        leaving={organization.name for organization, _ in past.leaving},
+        returning=names - list_organizations_with_keys(past),
+        used_numbers=facts.used_numbers,
+    )
+    planner.plan_members(facts.participants)
+    planner.plan_orderers(facts.consenters)
+    used_numbers = dict(facts.used_numbers)
+    for update in planner.withdrawn:
+        used_numbers[update.channel] = max(update.number, used_numbers.get(update.channel, 0))
+    new_channels: dict[str, State] = {name: "planned" for name in wanted if name not in facts.participants}
+    ledger = Channels(
+        {**wanted, **facts.participants},
+        {**dict.fromkeys(wanted, list_orderers(network)), **facts.consenters},
+        tuple(planner.updates),
+        committed.plan_definitions(facts.definitions, network),
+        {**facts.new_channels, **new_channels},
+        used_numbers,
+    )
+    return ledger, planner
+
+
+def list_organizations_with_keys(past: Past) -> set[str]:
+    """Those of the last deployment, and those whose removal it has not completed."""
+    return {*past.joined, *(organization.name for organization in past.applied.organizations)}
+
+
+def _drop_departed_signers(updates: Iterable[Update], names: set[str]) -> tuple[Update, ...]:
+    """An organization that returns with new keys must not get the Jobs of earlier updates."""
+    return tuple(
+        replace(update, signers=tuple(name for name in update.signers if name in names))
+        if update.state == "done"
+        else update
+        for update in updates
+    )
+
+
+def _forget_channels(ledger: Channels, names: set[str]) -> Channels:
+    return replace(
+        ledger,
+        participants={name: members for name, members in ledger.participants.items() if name not in names},
+        consenters={name: orderers for name, orderers in ledger.consenters.items() if name not in names},
+        updates=tuple(update for update in ledger.updates if update.channel not in names),
+        definitions={place: one for place, one in ledger.definitions.items() if place.partition("/")[2] not in names},
+        new_channels={name: state for name, state in ledger.new_channels.items() if name not in names},
+    )
+
+
+# ---------------------------------------------------------------- what has happened
+
+
+def settle(past: Past, releases: Releases) -> Channels:
+    """The history with what has really happened. `releases` are those of the past's plan, by step id."""
+    ledger, first = _presume(past), founder(past.applied)
+    genesis = releases_by_role(past.applied, first)["genesis"][0].name
+    # without the releases, nothing tells which plans of an earlier version have failed
+    is_unseen = channels_of(past).is_presumed and not _find(past, releases, first, genesis).values
+    if is_unseen:
+        return _confirm(ledger, {"planned"})
+    if past.stage == "complete":
+        done = _confirm(ledger, {"planned", "prepared", "unknown"})
+        places = {place for place, _ in committed.list_places(past.applied)}
+        unknown = {p: one for p, one in ledger.definitions.items() if one.state == "unknown" and p not in places}
+        updates = _drop_departed_signers(done.updates, {one.name for one in past.applied.organizations})
+        return replace(done, updates=updates, definitions={**done.definitions, **unknown})
+    settled = replace(
+        ledger,
+        updates=tuple(kept for update in ledger.updates for kept in _settle_update(past, releases, update)),
+        definitions=_settle_definitions(past, releases, ledger.definitions),
+    )
+    return _settle_channels(past, releases, settled)
+
+
+def _find(past: Past, releases: Releases, organization: Organization, release: str) -> Installed:
+    return releases.get(release_id(organization.cluster, namespace_of(past.applied, organization), release), _UNSEEN)
+
+
+def _settle_update(past: Past, releases: Releases, update: Update) -> tuple[Update, ...]:
+    """The update with its state, or what it replaces if none of its releases exists."""
+    if update.state == "done":
+        return (update,)
+    organizations = {one.name: one for one in past.add_leaving(past.applied).organizations}
+    own_signers = [
+        organizations[name] for name in update.signers if name in organizations and organizations[name].managed
+    ]
+    progress = [_find(past, releases, signer, update.release).progress for signer in own_signers]
+    is_submitter = bool(own_signers) and own_signers[-1].name == update.signers[-1]
+    has_every_signer = all(name in organizations for name in update.signers) or channels_of(past).is_presumed
+    if (is_submitter and progress[-1] == "done") or (has_every_signer and all(one == "done" for one in progress)):
+        return (replace(update, state="done", replaces=None),)
+    ledger = channels_of(past)
+    parties = {*ledger.list_members(update.channel), *map(find_owner, ledger.list_consenters(update.channel))}
+    # operators see different releases, but must give the next update the same number
+    is_shared = any(not one.managed for one in organizations.values() if one.name in parties - {update.organization})
+    if update.state == "unknown" or is_shared or "absent" not in progress:
+        return (replace(update, state="unknown"),)
+    if len(progress) == len(update.signers) and set(progress) == {"absent"}:
+        return withdraw_update(update)
+    return (replace(update, state="prepared"),)
+
+
+def _settle_definitions(past: Past, releases: Releases, definitions: Definitions) -> dict[str, Definition]:
+    jobs = {
+        (release.chart, f"{release.chaincode}/{release.channel}"): _find(past, releases, organization, release.name)
+        for organization in past.applied.organizations
+        for release in releases_by_role(past.applied, organization).get("chaincode", ())
     }
-    all_of_it = list_orderers(network)
-    consenters = {name: old_channels.consenters.get(name, all_of_it) for name in participants}
-    updates, _ = plan_member_updates(network, participants, old_channels.updates)
-    updates, _ = plan_orderer_updates(network, consenters, updates)
-    return Channels(participants, consenters, updates, record_sequences(old_channels.sequences, past.applied, network))
+    settled: dict[str, Definition] = {}
+    for place, tried in definitions.items():
+        commit, first_call = jobs.get(("fabric-chaincode-commit", place)), jobs.get(("fabric-chaincode-invoke", place))
+        if tried.state == "done" or (channels_of(past).is_presumed and commit is None):
+            settled[place] = replace(tried, state="done")
+        elif definition := committed.settle_definition(tried, commit or _UNSEEN):
+            settled[place] = definition
+        # the release of an earlier definition may be done
+        if place in settled and first_call and (first_call.progress != "done" or tried.state != "done"):
+            settled[place] = replace(settled[place], init=())
+    return settled
 
 
-def settle(past: Past, releases: Mapping[str, Installed]) -> Channels:
-    """The history, in which every planned update counts as made."""
-    return channels_of(past)
+def _settle_channels(past: Past, releases: Releases, ledger: Channels) -> Channels:
+    """Forget the channels without a genesis block. Other operators would not, so with them, every channel counts."""
+    organizations = past.applied.organizations
+    later = ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}
+    new_channels: dict[str, State] = {}
+    for name in later if all(one.managed for one in organizations) else ():
+        creations = [
+            _find(past, releases, organization, name).progress
+            for organization in organizations
+            if any(release.name == name for release in releases_by_role(past.applied, organization).get("channel", ()))
+        ]
+        if set(creations) == {"absent"}:
+            has_block = _find(past, releases, founder(past.applied), f"genesis-{name}").progress != "absent"
+            new_channels[name] = "prepared" if has_block else ledger.new_channels[name]
+    unmade = {name for name, state in new_channels.items() if state == "planned"}
+    return _forget_channels(replace(ledger, new_channels=new_channels), unmade)
+
+
+# ---------------------------------------------------------------- stored form
 
 
 def grew(past: Past) -> bool:
     """Whether a member needs this history in addition to the preset."""
-    history = channels_of(past)
-    return bool(history.updates) or any(numbers.first > 1 for numbers in history.sequences.values())
+    ledger = channels_of(past)
+    return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())
 
 
 def to_data(ledger: Channels) -> dict[str, str]:
-    """The entries for the ConfigMap."""
-    return {
-        "channels.json": _to_json({name: list(members) for name, members in sorted(ledger.participants.items())}),
-        "consenters.json": _to_json(
-            {name: list(orderer_names) for name, orderer_names in sorted(ledger.consenters.items())}
-        ),
-        "updates.json": _to_json([asdict(update) for update in ledger.updates]),
-        **({"sequences.json": _to_json(ledger.sequences)} if ledger.sequences else {}),
+    """The entries for the ConfigMap. Members with earlier versions read all but ``facts.json`` from bundles."""
+    sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
+    facts = {
+        "definitions": {place: committed.dump_definition(one) for place, one in ledger.definitions.items()},
+        "open_updates": {update.release: _dump_state(update) for update in ledger.updates if update.state != "done"},
+        "new_channels": ledger.new_channels,
+        "used_numbers": ledger.used_numbers,
     }
+    return {
+        "channels.json": _to_json(ledger.participants),
+        "consenters.json": _to_json(ledger.consenters),
+        "updates.json": _to_json([_dump_update(update) for update in ledger.updates]),
+        **({"sequences.json": _to_json(sequences)} if sequences else {}),
+        **({} if ledger.is_presumed else {"facts.json": json.dumps(facts, sort_keys=True)}),
+    }
+
+
+def _dump_update(update: Update) -> dict[str, Any]:
+    return {
+        name: getattr(update, name) for name in ("channel", "number", "organization", "joins", "signers", "orderer")
+    }
+
+
+def _dump_state(update: Update) -> dict[str, Any]:
+    return {
+        "state": update.state,
+        "replaces": update.replaces and _dump_update(update.replaces) | _dump_state(update.replaces),
+    }
+
+
+def _load_update(data: Mapping[str, Any]) -> Update:
+    replaced = data.get("replaces")
+    return Update(**{**data, "signers": tuple(data["signers"]), "replaces": replaced and _load_update(replaced)})
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> Channels:
     """Read the entries. Raises ValueError, KeyError or TypeError for invalid data."""
-    participants = json.loads(data.get("channels.json") or "{}")
+    participants = {name: tuple(names) for name, names in json.loads(data.get("channels.json") or "{}").items()}
     # data from before orderers could change has the founding orderers
     ordering = json.loads(data.get("consenters.json") or "{}") or dict.fromkeys(participants, list_orderers(founding))
+    consenters = {name: tuple(orderer_names) for name, orderer_names in ordering.items()}
+    entries = json.loads(data.get("updates.json") or "[]")
+    if "facts.json" not in data:
+        sequences = json.loads(data.get("sequences.json") or "{}")
+        return Channels(
+            participants,
+            consenters,
+            tuple(_presume_replaced(_load_update(entry)) for entry in entries),
+            {place: Definition(last, first) for place, (first, last) in sequences.items()},
+            dict.fromkeys(participants, "planned"),
+            is_presumed=True,
+        )
+    facts = json.loads(data["facts.json"])
+    states = (facts["open_updates"].get(_load_update(entry).release, {"state": "done"}) for entry in entries)
     return Channels(
-        {name: tuple(members) for name, members in participants.items()},
-        {name: tuple(orderer_names) for name, orderer_names in ordering.items()},
-        tuple(
-            Update(**{**update, "signers": tuple(update["signers"])})
-            for update in json.loads(data.get("updates.json") or "[]")
-        ),
-        {place: Sequences(*numbers) for place, numbers in json.loads(data.get("sequences.json") or "{}").items()},
+        participants,
+        consenters,
+        tuple(_load_update(entry | state) for entry, state in zip(entries, states, strict=True)),
+        {place: committed.load_definition(entry) for place, entry in facts["definitions"].items()},
+        facts["new_channels"],
+        facts["used_numbers"],
     )
+
+
+def _presume_replaced(update: Update) -> Update:
+    """Earlier versions forgot the update before a removal. If the removal has not happened, its subject is there."""
+    return update if update.joins else replace(update, replaces=replace(update, joins=True, signers=(), state="done"))
 
 
 def _to_json(value: object) -> str:

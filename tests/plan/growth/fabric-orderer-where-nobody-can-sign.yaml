@@ -12,6 +12,8 @@ change:
   organizations.0.fabric.orderers: 4
 expect:
   add:
+  - east/supplychain-net/allchannel-update-1
+  - east/supplychain-net/audit-update-1
   - east/supplychain-net/orderer4
   change:
     east/supplychain-net/allchannel:
@@ -19,5 +21,5 @@ expect:
     east/supplychain-net/audit:
     - orderers
   refuse:
-    channel allchannel: ''
-    channel audit: ''
+    channel allchannel: channel/allchannel
+    channel audit: channel/audit

@@ -12,9 +12,11 @@ change:
       peers: 1
 expect:
   add:
+  - east/supplychain-net/allchannel-update-1
+  - west/carrier-net/definition
   - west/carrier-net/carrier-ca
   - west/carrier-net/peer0
   - west/carrier-net/peer0-allchannel
   - west/gateway
   refuse:
-    channel allchannel: ''
+    channel allchannel: channel/allchannel

@@ -12,9 +12,11 @@ change:
       peers: 1
 expect:
   add:
+  - east/supplychain-net/allchannel-update-1
+  - west/broker-net/definition
   - west/broker-net/broker-ca
   - west/broker-net/peer0
   - west/broker-net/peer0-allchannel
   - west/gateway
   refuse:
-    channel allchannel: ''
+    channel allchannel: channel/allchannel

@@ -25,4 +25,4 @@ expect:
   - east/supplychain-net/peer1-second
   - east/supplychain-net/second
   refuse:
-    channel second: ''
+    channel second: channel/second

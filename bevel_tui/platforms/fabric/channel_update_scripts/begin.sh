@@ -2,6 +2,13 @@
 # shellcheck disable=SC1091 # Bevel's ConfigMap has the file
 set -e
 cd /work
+# an organization outside the channel cannot read its configuration
+is_leaving() { [ "${JOINS}" = false ] && [ "${MEMBER}" = "${CORE_PEER_LOCALMSPID}" ] && [ -z "${BATCH}${ORDERER_HOST}" ]; }
+if is_leaving && [ "$(cat /handed/update_base64 2> /dev/null)" = none ]; then
+  echo "Nothing to do: ${MEMBER} is not in ${CHANNEL_NAME}."
+  echo none > update.base64
+  exit 0
+fi
 if ! command -v jq > /dev/null; then
   . /scripts/package-manager.sh
   apt-get update --allow-releaseinfo-change

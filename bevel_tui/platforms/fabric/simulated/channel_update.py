@@ -22,8 +22,15 @@ async def update(context: PodContext) -> None:
     name, member = context.env.get("CHANNEL_NAME", ""), context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
     admin = _administrator_hash(context)
+    handed = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
+    if not joins and member == context.env.get("CORE_PEER_LOCALMSPID") and handed == NOTHING.encode():
+        context.log(f"Nothing to do: {member} is not in {name}.")
+        await _store_update(context, NOTHING)
+        return
     channel = await channel_of(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
+    if leaver := context.env.get("ORDERER_NAME", ""):
+        orderer = next((address for address in channel.consenters if address.startswith(f"{leaver}.")), leaver)
     batch = {
         key: item
         for value in json.loads(context.env.get("BATCH", "{}")).values()
@@ -38,7 +45,6 @@ async def update(context: PodContext) -> None:
         context.log(f"Nothing to do: the configuration of {name} says so of {subject} already.")
         await _store_update(context, NOTHING)
         return
-    handed = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
     if handed is not None:
         document = _read_update(context, handed)
     else:
@@ -46,6 +52,7 @@ async def update(context: PodContext) -> None:
         document = {
             "simulated": True,
             "batch": batch,
+            "leaver": leaver,
             **header,
             **_make_change(context, member, orderer, joins),
             "signatures": {},
@@ -119,7 +126,8 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
         )
     administrators = channel.members
     if orderer or batch:
-        administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in channel.block["orderer"]}
+        ordering = [msp for msp in channel.block["orderer"] if msp not in channel.former_ordering]
+        administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in ordering}
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
     if len(signed) * 2 <= len(administrators):
         raise context.fail(
@@ -127,7 +135,7 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
             f"not satisfied: implicit policy evaluation failed - {len(signed)} sub-policies were satisfied, but this "
             f"policy requires {len(administrators) // 2 + 1} of the 'Admins' sub-policies to be satisfied"
         )
-    if orderer and member not in signed:
+    if orderer and member not in signed and not document.get("leaver"):
         raise context.fail(f"{refused}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
     if batch:
         channel.batch |= batch
@@ -152,8 +160,11 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
 def _update_consenters(channel: Channel, document: dict[str, Any]) -> None:
     if document["joins"]:
         channel.consenters[document["orderer"]] = document["certificate"]
-    else:
-        channel.orderers.discard(channel.consenters.pop(document["orderer"]))
+        return
+    channel.orderers.discard(channel.consenters.pop(document["orderer"]))
+    zone = document["orderer"].partition(".")[2]
+    if document.get("leaver") and all(address.partition(".")[2] != zone for address in channel.consenters):
+        channel.former_ordering.add(document["member"])
 
 
 async def _store_update(context: PodContext, encoded: str) -> None:

@@ -45,7 +45,8 @@ async def channel_of(context: PodContext, authority: bytes) -> Channel:
     if channel is None or digest(certificate) not in channel.orderers:
         raise context.fail(f"Error: can't read the block: &{{NOT_FOUND}}\n{missing}")
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
-    if member not in channel.members or not channel.trusts(member, authority):
+    readers = {*channel.members, *channel.block["orderer"]} - (channel.former_ordering - channel.members.keys())
+    if member not in readers or not channel.trusts(member, authority):
         raise context.fail(f"Error: can't read the block: &{{FORBIDDEN}}\n{missing}")
     return channel
 

@@ -49,6 +49,8 @@ class Channel:
     block: dict[str, Any]
     members: dict[str, str] = field(init=False)
     consenters: dict[str, str] = field(init=False)
+    #: the organizations (MSPs) that have left the orderers of the genesis block
+    former_ordering: set[str] = field(default_factory=set)
     #: the certificates (SHA-256) in the configuration, by organization (MSP): those of its CA and its administrators
     authorities: dict[str, str] = field(init=False)
     #: the public keys (SHA-256) of the organizations' CAs, which stay the same after a renewal

@@ -28,24 +28,22 @@ from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
-from bevel_tui.platforms.fabric.definitions.patches import (
-    APPROVED_COLLECTIONS,
-    CHANNEL_JOB,
-    LEDGER_SEQUENCE,
-    SERVER_ID,
-    SERVER_READINESS,
-)
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role, split_by_channel
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.patch_names import (
+    APPROVED_COLLECTIONS,
     CHAINCODE_MATERIAL,
     CHAINCODE_PACKAGE,
+    CHANNEL_JOB,
     INIT_ONCE,
     KEPT_APPROVAL,
+    LEDGER_SEQUENCE,
     NO_JOB_TOKEN,
     PEER_WAIT,
+    SERVER_ID,
+    SERVER_READINESS,
 )
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, View, msp_id
@@ -163,10 +161,8 @@ class Chaincodes(View):
                 approvals.setdefault(channel, []).append(approval.id)
             for release in releases.get("server", ()):
                 server = self.server(organization, chaincode, release)
-                if (
-                    chaincode.source is not None
-                ):  # calls fail from its replacement until the commit, so it is replaced last
-                    server = replace(server, needs=(*server.needs, *(step.id for step in own_approvals.values())))
+                # calls fail from its replacement until the commit, so it is replaced when Fabric has taken the approval
+                server = replace(server, needs=(*server.needs, *(step.id for step in own_approvals.values())))
                 servers[organization.name] = server.id
                 planned.append(server)
             planned += [*installs, *own_approvals.values()]
@@ -185,8 +181,8 @@ class Chaincodes(View):
         releases = releases_of(self.network, committer)[definition.name]
         authorities = [self.authority(o, committer) for o in members if o.name != committer.name]
         running = tuple(servers[member.name] for member in members if member.name in servers)
-        # an image that was just built may not start, and must then not become the channel's definition
-        needs = (*approvals, *(authority.id for authority in authorities), *(running if definition.source else ()))
+        # an image may not start, and must then not become the channel's definition
+        needs = (*approvals, *(authority.id for authority in authorities), *running)
         planned: list[Step] = [*authorities]
         for release in (*releases["commit"], *releases.get("invoke", ())):
             if release.channel == definition.channel:

@@ -3,7 +3,8 @@
 A new organization describes itself with a release of Bevel's fabric-genesis in its own namespace, which creates only
 its part of a configuration (``<org>-new-data``). The first signer gets this part, and each signer passes the update
 to the next. Then the new peers join. A new orderer joins as a follower first, and an update makes it a consenter, one
-orderer at a time. `channel_members` defines the signers.
+orderer at a time. `channel_members` defines the signers. An organization that leaves the network signs with a last Job,
+which is removed with its namespace.
 
 A new channel also gets its batch settings by an update, so that one mechanism serves new and running channels.
 """
@@ -12,14 +13,15 @@ from __future__ import annotations
 
 import json
 import zlib
-from collections.abc import Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import Past
-from bevel_tui.platforms.common.step_ids import namespace_id
+from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart, placeholders
 from bevel_tui.platforms.fabric.channel_members import Update, majority
 from bevel_tui.platforms.fabric.history import channels_of
@@ -57,13 +59,22 @@ class Signatures(View):
         return tuple(o for o in organizations if o is not None)
 
     def update(
-        self, update: Update, definition: ReleaseStep | None, planned: Sequence[Step], previous: str | None
+        self,
+        update: Update,
+        definition: ReleaseStep | None,
+        planned: Sequence[Step],
+        previous: str | None,
+        *,
+        is_leaving: bool = False,
     ) -> list[Step]:
-        """The Jobs of all signers, and the handoffs between them. The last step submits the update."""
+        """The Jobs of all signers, and the handoffs between them. The last step submits the update.
+
+        `is_leaving`: the owner of the update's orderer leaves the network.
+        """
         update_steps: list[Step] = []
         signers, newcomer = self.signers(update), self.organization(update.organization)
-        if newcomer is None and (update.joins or update.orderer):
-            return []  # who came has left again without an update, or its orderer's owner has
+        if newcomer is None and update.joins:
+            return []  # who came has left again without an update
         if update.orderer and update.joins and newcomer is not None and not self._has_orderer(newcomer, update.orderer):
             return []  # it has gone, and there was no majority to say so
         channel_step_ids = tuple(
@@ -95,7 +106,7 @@ class Signatures(View):
                     if join.channel == update.channel
                 ]
             if update.orderer:
-                update_values |= self._orderer_values(update)
+                update_values |= {"leaver": update.orderer} if is_leaving else self._orderer_values(update)
                 if previous_signing is None and update.joins:
                     needs.append(self.step_id(signer, update.orderer))
             if previous_signing is None and definition is not None and newcomer is not None and update.joins:
@@ -111,7 +122,7 @@ class Signatures(View):
                 handoff = self._hand_over_update(update, signers[index - 1], signer, previous_signing)
                 update_steps.append(handoff)
                 needs.append(handoff.id)
-                update_values["handed"] = f"{name_of(update)}-handed"
+                update_values["handed"] = f"{update.release}-handed"
             step = self._signing_step(update, signer, peer, update_values, tuple(dict.fromkeys(needs)), namespace)
             update_steps.append(step)
             previous_signing = step
@@ -149,7 +160,7 @@ class Signatures(View):
                 "ordererCa": self.orderer_ca_map(signer, peer),
             },
         }
-        name = name_of(update)
+        name = update.release
         step = ReleaseStep(
             id=self.step_id(signer, name),
             cluster=signer.cluster,
@@ -192,7 +203,7 @@ class Signatures(View):
         self, update: Update, source: Organization, target: Organization, previous_signing: ReleaseStep
     ) -> HandoffStep:
         """Copy the update with its signatures to the next signer."""
-        name, namespace = name_of(update), self.namespace(target)
+        name, namespace = update.release, self.namespace(target)
         return self.handoff(
             "update",
             source,
@@ -212,11 +223,17 @@ class Updates(Signatures):
 
     past: Past
 
+    @property
+    def updates(self) -> list[Update]:
+        """The updates of the preset's channels."""
+        names = {channel.name for channel in channels(self.network)}
+        return [update for update in channels_of(self.past).updates if update.channel in names]
+
     def admitted(self) -> dict[tuple[str, str], str]:
         """The step after which an organization is a member of a channel, by (organization, channel)."""
         return {
-            (update.organization, update.channel): self.step_id(self.signers(update)[-1], name_of(update))
-            for update in channels_of(self.past).updates
+            (update.organization, update.channel): self.step_id(self.signers(update)[-1], update.release)
+            for update in self.updates
             if update.joins
             and not update.orderer
             and self.organization(update.organization) is not None
@@ -233,7 +250,7 @@ class Updates(Signatures):
             elif not (isinstance(step, HandoffStep) and step.target_step in joins):
                 steps_by_id[step.id] = step
         defined: dict[str, ReleaseStep] = {}
-        for update in channels_of(self.past).updates:
+        for update in self.updates:
             newcomer = None if update.orderer else self.organization(update.organization)
             came = update.joins or update.organization not in channels_of(self.past).participants.get(
                 update.channel, ()
@@ -242,17 +259,29 @@ class Updates(Signatures):
                 defined[newcomer.name] = self.definition(newcomer)
         steps_by_id |= {step.id: step for step in defined.values()}
         previous: dict[str, str] = {}
-        for update in sorted(channels_of(self.past).updates, key=lambda u: (u.channel, u.number)):
-            steps = self.update(
+        removals: dict[str, str] = {}
+        with_leaving = Signatures(self.past.add_leaving(self.network))
+        for update in sorted(self.updates, key=lambda u: (u.channel, u.number)):
+            is_leaving = self.organization(update.organization) is None
+            steps = (self if update.state == "done" else with_leaving).update(
                 update,
                 None if update.orderer else defined.get(update.organization),
                 planned,
                 previous.get(update.channel),
+                is_leaving=is_leaving,
             )
             steps_by_id |= {step.id: step for step in steps}
             if steps:
                 previous[update.channel] = steps[-1].id
-        return list(steps_by_id.values())
+            if steps and not update.joins and (is_leaving or not update.orderer):
+                removals[update.channel] = steps[-1].id
+        planned_ids = {step.id for step in planned}
+        return [
+            _wait_for_removals(step, removals)
+            if step.id in planned_ids
+            else _drop_missing_needs(step, steps_by_id, self.past)
+            for step in steps_by_id.values()
+        ]
 
     def joins(self) -> dict[str, str]:
         """The joins of new members' peers, each with the step that adds the organization."""
@@ -295,6 +324,28 @@ class Updates(Signatures):
         )
 
 
+def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
+    """Approvals and batch settings need a majority of those who stay. A collection's next holder must also not get the
+    private data of those who leave. `removals` has the last step that removes an organization, by channel."""
+    if not isinstance(step, ReleaseStep):
+        return step
+    channel = ""
+    if step.chart == "fabric-chaincode-approve":
+        channel = step.values["channel"]["name"]
+    elif step.chart == channel_update_chart.CHART:
+        channel = step.values["update"]["channel"]
+    return replace(step, needs=(*step.needs, removals[channel])) if channel in removals else step
+
+
+def _drop_missing_needs(step: Step, planned_ids: Container[str], past: Past) -> Step:
+    """The namespace and the nodes of an organization that leaves exist, but are not in the plan."""
+    places = [(one.cluster, namespace_of(past.applied, one)) for one, _ in past.leaving]
+    prefixes = tuple(release_id(*place, "") for place in places)
+    namespaces = {namespace_id(*place) for place in places}
+    needs = (n for n in step.needs if n in planned_ids or not (n.startswith(prefixes) or n in namespaces))
+    return replace(step, needs=tuple(needs))
+
+
 def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
     """A new member's peer joins after the update that adds its organization. The update contains the anchor peer, so
     the join needs none of the genesis' transactions (2.2) and sets no anchor."""
@@ -316,11 +367,6 @@ def describe_update(update: Update) -> str:
         f"{subject} joins {group} {update.channel}" if update.joins else f"{subject} leaves {group} {update.channel}"
     )
     return f"{change}, signed by {', '.join(update.signers)}"
-
-
-def name_of(update: Update) -> str:
-    """The release of an update, in the namespace of each who signs."""
-    return f"{update.channel}-update-{update.number}"
 
 
 def add_update_steps(network: Network, past: Past, planned: Sequence[Step]) -> list[Step]:

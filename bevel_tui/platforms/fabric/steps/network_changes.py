@@ -230,10 +230,10 @@ def _late_definition(step: ReleaseStep, past: Past) -> ReleaseStep:
     if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
         return step
     chaincode = step.values["chaincode"]
-    numbers = channels_of(past).sequences.get(f"{chaincode['name']}/{step.values['channel']['name']}")
-    if numbers is None or numbers.first == 1:
+    definition = channels_of(past).definitions.get(f"{chaincode['name']}/{step.values['channel']['name']}")
+    if definition is None or definition.first == 1:
         return step
-    return _with_values(step, {"chaincode": {"sequence": chaincode["sequence"] - numbers.first + 1}})
+    return _with_values(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
 
 
 def _same_cli(step: ReleaseStep, organization: Organization, old_organization: Organization) -> ReleaseStep:
