@@ -27,6 +27,7 @@ from bevel_tui.deploy.decide.decision import may_change
 from bevel_tui.deploy.dns.decide_auto_domains import find_undecided
 from bevel_tui.deploy.execute_plan import execute_plan
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
+from bevel_tui.deploy.install.node_turns import wait_for_removals
 from bevel_tui.deploy.losses import record_keys
 from bevel_tui.deploy.losses.forget_clusters import list_forgotten_clusters
 from bevel_tui.deploy.prepare import judge_again, observe_clusters, prepare_run
@@ -229,6 +230,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
     late_steps = tuple(step for step in run.history.removals.late if step.id in removal_ids)
     if not _has_succeeded(run, checks=False):
         return
+    await wait_for_removals(run, ctx)
     removed_ids = {step.id for step in early_steps}
     await removal.carry_out(
         late_steps, {name: tuple(n for n in needed_ids if n not in removed_ids) for name, needed_ids in needs.items()}

@@ -18,6 +18,7 @@ from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.losses import lost_organization_keys, network_state
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
+from bevel_tui.deploy.losses.leaving_signers import find_leaving_signers
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.running.releases import settle_past
 from bevel_tui.deploy.single_node_clusters import choose_small_sizes
@@ -102,6 +103,9 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     former_plan = (
         recorded_plan if tried is None else planner(former_state.applied, former_state.after(former_state.applied))
     )
+    former_state = replace(
+        former_state, leaving=await find_leaving_signers(run, planner, former_state, former_plan.steps)
+    )
     history.former_state = former_state
     history.effects = list_effects(former_state, run.network)
     history.former_steps = exclude_clusters(former_plan.steps, run.options.forget_clusters)
@@ -124,7 +128,7 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     else:
         next_state = former_state.after(run.network, run.shared.taken())
         created = (next_state.created or frozenset()) - moved_names - replaced_names
-        history.new_state = replace(next_state, created=created)
+        history.new_state = replace(next_state, created=created, leaving=former_state.leaving)
     if run.options.close:
         own_names = {organization.name for organization in run.network.organizations if organization.managed}
         history.new_state = history.new_state.with_exposure(own_names, "closed")
