@@ -127,9 +127,10 @@ def find_token_problems(pod: Object) -> Iterator[str]:
         has_token = any(mount["mountPath"] == TOKEN_FOLDER for mount in container.get("volumeMounts") or ())
         if has_token and container in pod["containers"]:
             yield f"has a token in {container['name']}"
-        if not has_token and NEEDS_TOKEN.search(
-            "\n".join(list_texts([container.get("command"), container.get("args")]))
-        ):
+        script = "\n".join(list_texts([container.get("command"), container.get("args")]))
+        if {"name": "VAULT_TYPE", "value": "kubernetes"} in (container.get("env") or ()):
+            script = script.replace("vaultBevelFunc", "")  # it does nothing without Vault
+        if not has_token and NEEDS_TOKEN.search(script):
             yield f"lacks a token in {container['name']}"
 
 

@@ -1,8 +1,6 @@
-"""Do sketches say what Bevel's own charts render with the values that we plan? (needs BEVEL_CHARTS and helm)
+"""Do placeholder charts say what Bevel's own charts render with the values that we plan? (needs BEVEL_CHARTS and helm)
 
-Every release of every documented topology, and of shapes that the READMEs do not have, is rendered by the helm CLI
-from a private copy of the real chart; objects, hooks, hosts, ports, containers and mounts must be those of the
-sketch, and the behaviours table must know every container.
+`tools/render_charts.py` compares one release of each distinct chart. Here, it is every release of every topology.
 """
 
 from __future__ import annotations
@@ -17,15 +15,14 @@ import pytest
 import yaml
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.chart_manifests import behaviours, manifests
 from bevel_tui.platforms.common import release_steps as groundwork
 from bevel_tui.platforms.common.container_changes import CONTAINER_CHANGES
 from bevel_tui.platforms.common.pod_policy import POD_POLICY
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
-from tests.contract.rendering import private_copy, render, resolved
-from tests.contract.summaries import summary, workload
+from tests.contract.chart_checks import compare_with_placeholder, find_unknown_containers
+from tests.contract.rendering import from_bevels_charts
 from tests.contract.topologies import GROWN, MORE, TOPOLOGIES, Topology
 from tests.tools import binaries
 
@@ -41,106 +38,34 @@ FOLDERS = (
     "r3-corda-ent",
     "shared",
 )
-WORKLOADS = ("Job", "StatefulSet", "Deployment")
 
 
 @pytest.fixture(scope="module")
 def charts() -> Path:
-    root = os.environ.get("BEVEL_CHARTS")
-    if not root:
-        pytest.skip("BEVEL_CHARTS does not name an unpacked Bevel v1.3.0")
-    return Path(root)
-
-
-@pytest.fixture(scope="module")
-def helm() -> Path:
-    try:
-        return binaries.helm()
-    except binaries.BinaryMissingError as missing:
-        pytest.skip(str(missing))
+    return Path(os.environ["BEVEL_CHARTS"])
 
 
 def find_chart(root: Path, name: str) -> Path:
     return next(path for f in FOLDERS if (path := root / "platforms" / f / "charts" / name).is_dir())
 
 
-def told(manifest: Mapping[str, Any]) -> dict[str, Any]:
-    """What is compared of one object."""
-    found = summary(manifest)
-    found.pop("keys", None)
-    if manifest["kind"] == "StorageClass":
-        for key in ("provisioner", "parameters", "volumeBindingMode", "allowedTopologies"):
-            found[key] = manifest.get(key)
-    if manifest["kind"] in WORKLOADS:
-        found.update(workload(manifest))
-        found["account"] = found["account"] or "default"
-    return found
+TOPOLOGY_CASES = pytest.mark.parametrize("topology", (*TOPOLOGIES, *MORE, *GROWN), ids=lambda topology: topology.name)
 
 
-def cases() -> list[Any]:
-    return [
-        pytest.param(topology, step, id=f"{topology.name}:{step.id}")
-        for topology in (*TOPOLOGIES, *MORE, *GROWN)
-        for step in topology.steps
-        if isinstance(step, ReleaseStep)
+def list_releases(topology: Topology) -> list[ReleaseStep]:
+    return [step for step in topology.steps if isinstance(step, ReleaseStep) and step.origin != "own"]
+
+
+@TOPOLOGY_CASES
+def test_placeholders_and_behaviours_match_the_charts(topology: Topology, charts: Path, tmp_path: Path) -> None:
+    steps = list_releases(topology)
+    faults = [
+        f"{step.id}: {fault}"
+        for step, objects in zip(steps, from_bevels_charts(binaries.helm(), charts, steps, tmp_path), strict=True)
+        for check in (compare_with_placeholder, find_unknown_containers)
+        for fault in check(step, objects)
     ]
-
-
-@pytest.mark.parametrize(("topology", "step"), cases())
-def test_sketch_is_what_the_chart_renders(
-    topology: Topology, step: ReleaseStep, charts: Path, helm: Path, tmp_path: Path
-) -> None:
-    if step.origin == "own":
-        return  # there is no chart but the sketch
-    rendered = render(helm, private_copy(charts, step, tmp_path), step, tmp_path)
-    real = {f"{m['kind']}/{m['metadata']['name']}": m for m in rendered}
-    from dataclasses import replace
-
-    sketched = {
-        f"{m['kind']}/{m['metadata']['name']}": m for m in manifests(replace(step, values=resolved(step.values)))
-    }
-    assert sorted(sketched) == sorted(real)
-    for name, manifest in real.items():
-        theirs, ours = told(manifest), told(sketched[name])
-        if manifest["kind"] == "ConfigMap":
-            assert set(sketched[name].get("data") or {}) <= set(manifest.get("data") or {}), name
-        if manifest["kind"] in WORKLOADS:
-            # charts look in the cluster for the founder's own map; offline they take the other
-            for side in (theirs, ours):
-                side["needs"] = sorted(
-                    re.sub(r"/(.+-)?orderer-tls-cacert$", "/orderer-tls-cacert", n) for n in side["needs"]
-                )
-            assert set(theirs.pop("ports")) >= set(ours.pop("ports")), name
-        assert ours == theirs, name
-
-
-@pytest.mark.parametrize(("topology", "step"), cases())
-def test_behaviours_know_every_container(
-    topology: Topology, step: ReleaseStep, charts: Path, helm: Path, tmp_path: Path
-) -> None:
-    if step.origin == "own":
-        return
-    table = behaviours()[step.chart]
-    unknown = []
-    for manifest in render(helm, private_copy(charts, step, tmp_path), step, tmp_path):
-        if manifest["kind"] not in WORKLOADS:
-            continue
-        pod = manifest["spec"]["template"]["spec"]
-        for init, containers in ((True, pod.get("initContainers") or ()), (False, pod["containers"])):
-            for container in containers:
-                entry = next(
-                    (
-                        e
-                        for e in table.pods
-                        if e.kind == manifest["kind"]
-                        and re.fullmatch(e.workload, manifest["metadata"]["name"])
-                        and re.fullmatch(e.container, container["name"])
-                    ),
-                    None,
-                )
-                if entry is None or entry.init is not init:
-                    unknown.append(f"{manifest['kind']}/{manifest['metadata']['name']} {container['name']}")
-    assert unknown == []
+    assert faults == []
 
 
 def test_handed_files_are_read_by_the_chart(charts: Path) -> None:
@@ -223,17 +148,19 @@ def read_by(text: str, path: str) -> bool:
     )
 
 
-@pytest.mark.parametrize(("topology", "step"), cases())
-def test_every_value_is_read_by_the_chart(topology: Topology, step: ReleaseStep, charts: Path) -> None:
+@TOPOLOGY_CASES
+def test_every_value_is_read_by_the_chart(topology: Topology, charts: Path) -> None:
     """A misspelt value is silently ignored by Helm: each one we set is read by the chart or a sub-chart."""
+    unread = {step.id: list_unread_values(topology, step, charts) for step in list_releases(topology)}
+    assert unread == {name: [] for name in unread}
 
+
+def list_unread_values(topology: Topology, step: ReleaseStep, charts: Path) -> list[str]:
     def templates(name: str) -> str:
         folder = find_chart(charts, CALLED.get(name, name))
         files = [p for p in folder.glob("files/*") if p.suffix in (".tpl", ".sh", ".conf")]
         return "\n".join(p.read_text() for p in [*(folder / "templates").iterdir(), *files])
 
-    if step.origin == "own":
-        return  # there is no chart but the sketch
     own = templates(step.chart)
     requirements = find_chart(charts, step.chart) / "requirements.yaml"
     listed = yaml.safe_load(requirements.read_text())["dependencies"] if requirements.exists() else ()
@@ -249,4 +176,4 @@ def test_every_value_is_read_by_the_chart(topology: Topology, step: ReleaseStep,
             continue
         if path not in CONDITIONS | COMMON and not read_by(every, path) and not (sub and read_by(sub, rest)):
             ignored.append(path)
-    assert [path for path in ignored if (step.chart, path) not in DEAF] == []
+    return [path for path in ignored if (step.chart, path) not in DEAF]
