@@ -18,7 +18,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from bevel_tui.platforms.patch_catalogue import load_patches
-
 from bevel_tui.records.steps import ReleaseStep
 
 LOCK_FILE = Path(__file__).with_name("charts.lock")

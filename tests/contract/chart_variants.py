@@ -11,13 +11,13 @@ from functools import cache
 from pathlib import Path
 
 import yaml
-from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
-from bevel_tui.platforms.patch_catalogue import load_patches
 
 from bevel_tui.network.history import Past
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
+from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
+from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
 from tests.contract.test_passwords_and_tokens import PRESETS, read_preset

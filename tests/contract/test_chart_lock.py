@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from bevel_tui.platforms.patch_catalogue import load_patches
 
+from bevel_tui.platforms.patch_catalogue import load_patches
 from tests.contract import chart_lock
 from tests.contract.chart_variants import find_distinct_releases, list_releases, list_unused_patches
 from tests.platforms.networks import besu
