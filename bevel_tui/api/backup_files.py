@@ -202,6 +202,13 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
     _tell_gaps(backup, warn)
 
 
+def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> str | None:
+    """The kubeconfig for a restore: the given one or, for the backup's context, the one that its preset has for that cluster."""
+    from bevel_tui.backup.restore import find_saved_kubeconfig
+
+    return kubeconfig or (find_saved_kubeconfig(backup) if context == backup.context else None)
+
+
 def find_backed_up_network(backup: Backup) -> Network | None:
     """The preset that was deployed when the backup was taken. None if bevel-tui had not deployed the network."""
     from bevel_tui.backup.restore import read_deployed_network

@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 from collections.abc import Collection
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 from bevel_tui.backup import vault_secrets
@@ -20,7 +21,7 @@ from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.clusters.labels import HOME, RESTORED
-from bevel_tui.clusters.state import inventory
+from bevel_tui.clusters.state import fingerprints, inventory, recorded_state
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.deploy.decide import loss_gate
@@ -61,7 +62,8 @@ async def restore(
         changes = await compare_records(client, backup) if missing else []
         if missing and (running := await _list_running_nodes(client, backup, kubeconfig)):
             nodes = tuple(f"statefulset/{ref.name}" for ref in running)
-            command = f"{kubectl(backup.context, running[0].namespace)} scale --replicas=0 {' '.join(nodes)}"
+            former_kubectl = kubectl(backup.context, running[0].namespace, kubeconfig=find_saved_kubeconfig(backup))
+            command = f"{former_kubectl} scale --replicas=0 {' '.join(nodes)}"
             changes.append(replace(describe_restore(backup, context, "", command), users=nodes))
         loss_gate.enforce(loss_gate.judge(changes, allowed))
         async with hold_network_leases({backup.cluster: client}, backup.network, lost=lambda why: None):
@@ -96,11 +98,12 @@ async def _wait_for_deletion(client: Cluster, backup: Backup) -> None:
 
 async def _list_running_nodes(client: Cluster, backup: Backup, kubeconfig: str | None) -> list[ObjectRef]:
     """The organization's nodes that run in the backup's cluster, if that is another one. Empty if it does not respond."""
-    if client.context == backup.context:
+    former_kubeconfig = find_saved_kubeconfig(backup) or kubeconfig
+    if (client.context, kubeconfig) == (backup.context, former_kubeconfig):
         return []
     try:
         async with asyncio.timeout(_OLD_CLUSTER):
-            former = await connect_client(backup.context, kubeconfig)
+            former = await connect_client(backup.context, former_kubeconfig)
             try:
                 new_identity, former_identity = [
                     await cluster_client.get(_IDENTITY) for cluster_client in (client, former)
@@ -134,11 +137,27 @@ async def _restore_into_vault(backup: Backup, address: str | None) -> int:
 
 def read_deployed_network(backup: Backup) -> Network:
     """The network as deployed at the time of the backup. Raises BevelError."""
-    inventory_ref = inventory.ref(backup.network)
-    for obj in backup.objects:
-        if ref_of(obj) == inventory_ref:
-            return parse_stored(obj["data"][inventory.NETWORK_KEY], source="the preset in the backup")
-    raise BevelError(Code.USAGE, "The backup does not contain the preset used for the deployment.")
+    history = recorded_state.group_records(obj for obj in backup.objects if obj["metadata"].get("namespace") == HOME)
+    saved = history.get(backup.network, recorded_state.StoredHistory()).last_inventory
+    if inventory.NETWORK_KEY not in saved:
+        raise BevelError(Code.USAGE, "The backup does not contain the preset used for the deployment.")
+    return parse_stored(saved[inventory.NETWORK_KEY], source="the preset in the backup")
+
+
+def find_saved_kubeconfig(backup: Backup) -> str | None:
+    """The kubeconfig of the backup's cluster, if the preset gave it one of its own and this machine has that file.
+
+    The context alone does not name such a cluster: every kubeconfig of k3s calls its context ``default``.
+    """
+    with contextlib.suppress(BevelError, OSError):
+        for cluster in read_deployed_network(backup).clusters:
+            if (
+                cluster.name == backup.cluster
+                and cluster.kubeconfig
+                and Path(cluster.kubeconfig).expanduser().is_file()
+            ):
+                return cluster.kubeconfig
+    return None
 
 
 def _read_identity(backup: Backup) -> Identity | None:
@@ -157,12 +176,16 @@ def _mark_restored(obj: dict[str, Any], backup: Backup) -> dict[str, Any]:
 
 
 async def _find_missing_objects(client: Cluster, backup: Backup, identity: Identity | None) -> list[dict[str, Any]]:
-    """The objects that the cluster lacks. Raises BevelError if others contradict the backup, and ApiError."""
+    """The objects that the cluster lacks, without replaced passwords. Raises BevelError if others contradict the backup, and ApiError."""
     missing, changes = [], []
+    history = await recorded_state.read_history(client, backup.network)
+    is_record_older = backup.taken > history.founding_backup != ""
+    recorded = {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
     for obj in backup.objects:
         present = await client.get(ref_of(obj))
         if present is None:
-            missing.append(obj)
+            if not fingerprints.is_replaced(recorded, obj):  # the next deployment generates another one
+                missing.append(obj)
         else:
             subject = f"{obj['kind']} {obj['metadata'].get('namespace')}/{obj['metadata']['name']}"
             change = describe_restore(backup, client.context, subject)

@@ -33,6 +33,10 @@ async def compare_records(client: Cluster, backup: Backup) -> list[IrreversibleC
     founding = await client.get(recorded_state.ref(backup.network))
     applied = await client.get(inventory.ref(backup.network))
     changes = await _compare_marks(client, backup)
+    history = recorded_state.StoredHistory((applied or {}).get("data") or {}, (founding or {}).get("data") or {})
+    if (role := history.last_inventory.get("cluster")) and role != backup.cluster:
+        subject = f"it is cluster {role} of the network, but the backup is of cluster {backup.cluster}"
+        changes.append(_describe_contradiction(client, backup, subject))
     if founding is None and applied is None:
         return changes + await _compare_neighbours(client, backup) + await _list_other_owners(client, backup)
     recorded = fingerprints.read_recorded((founding or {}).get("data") or {}).get(backup.organization)

@@ -1,6 +1,6 @@
 """Decide whether an object in a cluster contradicts the one in a backup. Pure.
 
-A network changes after its backup: nodes join and certificates are renewed. Only another private key or another genesis
+A network changes after its backup: nodes join, certificates are renewed and passwords are replaced. Only another private key or another genesis
 means that the cluster holds another organization or another ledger.
 """
 
@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 
 from bevel_tui.backup.completeness import plan_steps, produced_objects
 from bevel_tui.clusters.labels import HOME
+from bevel_tui.clusters.state.fingerprints import list_password_secrets
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
 from bevel_tui.platforms.registry import platform
@@ -27,18 +28,20 @@ _CONTROLLERS = ("istio.io/config", "trust.cert-manager.io/", "generate.kyverno.i
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """The objects that identify an organization and its ledger. `private` maps Secrets to their private data keys."""
+    """The objects that identify an organization and its ledger. `private` maps Secrets to their private data keys.
+    `passwords` are the Secrets that identify nothing."""
 
     genesis: Collection[str] = ()
     private: Mapping[str, Collection[str]] = field(default_factory=dict)
+    passwords: Collection[str] = ()
 
 
 def identity_of(network: Network, organization: str) -> Identity:
     """The identifying objects of an organization, by name."""
     record = platform(network.platform.type)
-    produced = produced_objects(plan_steps(network, organization))
-    private = {item.ref.name: item.private for item in produced if item.private}
-    return Identity((f"{record.name}-genesis", *record.genesis_objects(network)), private)
+    steps = plan_steps(network, organization)
+    private = {item.ref.name: item.private for item in produced_objects(steps) if item.private}
+    return Identity((f"{record.name}-genesis", *record.genesis_objects(network)), private, list_password_secrets(steps))
 
 
 def is_of_controller(obj: Object) -> bool:
@@ -57,6 +60,8 @@ def contradicts(saved: Object, present: Object, identity: Identity | None) -> bo
     if meta.get("namespace") == HOME or is_of_controller(present):
         return False
     if identity is not None and saved["kind"] == "ConfigMap" and meta["name"] not in identity.genesis:
+        return False
+    if identity is not None and saved["kind"] == "Secret" and meta["name"] in identity.passwords:
         return False
     old, new = _read_comparable_values(saved), _read_comparable_values(present)
     compared = identity.private.get(meta["name"]) if identity is not None and saved["kind"] == "Secret" else None

@@ -82,19 +82,20 @@ def command(
 
     \b
     Examples:
-      bevel-tui backup --preset my-network.yaml --to age1...
-      bevel-tui backup --preset my-network.yaml --to ~/.ssh/id_ed25519.pub
-      bevel-tui backup --preset my-network.yaml --to age1... --volumes copy
+      bevel-tui backup --to age1...
+      bevel-tui backup --to ~/.ssh/id_ed25519.pub
+      bevel-tui backup --to age1... --volumes copy
     """
     from bevel_tui.output.choose_renderer import results
 
     if releases and volumes == "none":
         raise click.UsageError("--release needs --volumes.")
-    network = options.load_network(options.require_preset(preset), own)
+    network = options.load_deployed(preset, own)
     keys = read_recipients(recipients)  # a wrong key is reported before any cluster is asked
     if volumes != "none":
         stopped_nodes = ", ".join(releases) or "each node with volumes"
-        confirm(f"Stop {stopped_nodes} in {describe_contexts(network)}, a few at a time, to save the volumes?", yes=yes)
+        place = f"network {network.name} in {describe_contexts(network)}"
+        confirm(f"Stop {stopped_nodes} of {place}, a few at a time, to save the volumes?", yes=yes)
     wanted = BackupOptions(
         recipients=keys, folder=folder, volumes=volumes, releases=releases, vault=vault, kubeconfig=kubeconfig
     )

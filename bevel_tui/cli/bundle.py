@@ -50,7 +50,7 @@ def command(
 
     \b
     Examples:
-      bevel-tui bundle --preset my-network.yaml
+      bevel-tui bundle
     """
     snapshot, _ = get_snapshot(file, preset, own, kubeconfig, probe=not no_checks)
     stamp = datetime.fromtimestamp(snapshot.taken, UTC).strftime("%Y%m%d-%H%M%S")

@@ -93,7 +93,7 @@ def command(
             raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
         expiry = api.expiry(api.load_snapshot(file))
     else:
-        networks = [] if preset is None else [options.load_network(preset, own)]
+        networks = [] if preset is None else [options.load_deployed(preset, own)]
         search_contexts = () if networks else contexts
         expiry = asyncio.run(api.certificates(networks, search_contexts, kubeconfig=kubeconfig, namespaces=namespaces))
     if output == "json":

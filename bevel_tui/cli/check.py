@@ -11,7 +11,6 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.deployed_network import find_deployed_network
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
@@ -67,17 +66,18 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
     \b
     Examples:
       bevel-tui check                              the network in your contexts
-      bevel-tui check --preset my-network.yaml     the network in a preset
-      bevel-tui check --preset my-network.yaml --wait 10m
-      bevel-tui check --preset my-network.yaml --transaction
-      bevel-tui check --preset my-network.yaml -o junit      for a CI job
+      bevel-tui check my-network.yaml              the network in a preset
+      bevel-tui check --wait 10m
+      bevel-tui check --transaction
+      bevel-tui check -o junit      for a CI job
     """
     arguments = CheckArguments(**given)
     if arguments.watch and arguments.output == "junit":
         raise click.UsageError(
             "--watch runs until you press Ctrl+C, so it cannot write a JUnit document: use -o text, wide or json."
         )
-    ctx.exit(asyncio.run(_run_checks(preset, arguments)))
+    network = options.load_deployed(preset, arguments.own, decide=False)
+    ctx.exit(asyncio.run(_run_checks(network, arguments)))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -96,15 +96,10 @@ class CheckArguments:
     color: str
 
 
-async def _run_checks(preset: str | None, arguments: CheckArguments) -> int:
-    """Print the results on stdout. There is no progress, because it takes seconds. Without a preset, check the network
-    that is deployed in the contexts."""
+async def _run_checks(network: Network, arguments: CheckArguments) -> int:
+    """Print the results on stdout. There is no progress, because it takes seconds."""
     from bevel_tui.clusters.options import RunOptions
 
-    if preset is None:
-        network = await find_deployed_network(arguments.own, arguments.kubeconfig)
-    else:
-        network = options.load_network(preset, arguments.own, decide=False)
     run = RunOptions(
         kubeconfig=arguments.kubeconfig,
         journal=False,

@@ -10,7 +10,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+from bevel_tui.cli.common.confirmation import announce_edits, confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -47,14 +47,15 @@ def command(
 ) -> None:
     """Close a network that bevel-tui 0.1 or 0.2 deployed to strangers.
 
-    Passwords become random, and the gateways stop publishing administration. Nodes restart one at a time. Like
-    `deploy`, the command also applies changes of the preset. If it is interrupted, run it again.
+    Passwords become random, and the gateways stop publishing administration. Nodes restart one at a time. If you
+    specify a file, the command also deploys its changes, and names them first. If it is interrupted, run it again.
 
     \b
     Examples:
-      bevel-tui close --preset my-network.yaml --dry-run
-      bevel-tui close --preset my-network.yaml
+      bevel-tui close my-network --dry-run
+      bevel-tui close my-network
     """
+    from bevel_tui.api.inventory import read_deployed
     from bevel_tui.clusters.options import RunOptions
 
     network = options.load_network(options.require_preset(preset), own, decide=False)
@@ -69,6 +70,10 @@ def command(
     )
     if dry_run:
         ctx.exit(_print_changes(network, run_options, output))
+    if options.get_found_network() is None:
+        deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
+        if deployed is not None:
+            announce_edits(network, deployed)
     confirm(
         f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time.",
         yes=yes,

@@ -50,8 +50,8 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
     \b
     Examples:
-      bevel-tui connect --preset my-network.yaml --folder use
-      bevel-tui connect --preset my-network.yaml -o json
+      bevel-tui connect --folder use
+      bevel-tui connect -o json
     """
     ctx.exit(connect(options.require_preset(preset), **given))
 
@@ -71,7 +71,7 @@ def connect(
         raise click.UsageError(
             "--identity reads a key from a cluster into a file: omit --offline, -o text and -o json."
         )
-    network = options.load_network(preset, own, decide=not offline)
+    network = options.load_network(preset, own, decide=False) if offline else options.load_deployed(preset, own)
     if network.has_undecided_domains:
         raise BevelError(
             Code.USAGE,

@@ -6,6 +6,7 @@ import asyncio
 import re
 import sys
 from collections.abc import AsyncIterator
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -120,11 +121,14 @@ def contract_deploy(**given: Any) -> None:
 
     fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy")}
     source = ContractSource(**fields, **_read_request(given))
-    network = _choose_network(given, decide=False)
+    preset = options.require_preset(given["preset"])
+    network = options.load_network(preset, given["own"], decide=False)
     preset_text = None
-    if contracts.add_contract(network, source) is not None:
-        preset_text = _edit_preset(given["preset"], source)
-        _confirm_run(network, given)
+    if contracts.add_contract(network, source) is None:
+        network = options.load_deployed(preset, given["own"], decide=False)
+    else:
+        preset_text = _edit_preset(preset, source)
+        _confirm_run(network, source, given)
     result = asyncio.run(_deploy_contract(network, source, given))
     if preset_text is not None:
         from bevel_tui.cli.common.output_file import write_output
@@ -141,7 +145,7 @@ def contract_deploy(**given: Any) -> None:
 def contract_invoke(**given: Any) -> None:
     """Call a function in a transaction, wait for the commit, and print the block and the result."""
     call = _read_call(given)
-    network = _choose_network(given)
+    network = options.load_deployed(given["preset"], given["own"])
     _print_result(asyncio.run(contracts.invoke_contract(network, call, kubeconfig=given["kubeconfig"])), given)
 
 
@@ -150,17 +154,9 @@ def contract_invoke(**given: Any) -> None:
 def contract_query(**given: Any) -> None:
     """Call a function without a transaction, and print only its result. The command changes nothing."""
     call = _read_call(given)
-    network = _choose_network(given)
+    network = options.load_deployed(given["preset"], given["own"])
     result = asyncio.run(contracts.query_contract(network, call, kubeconfig=given["kubeconfig"]))
     _print_result(result, given, only_value=True)
-
-
-def _choose_network(given: dict[str, Any], *, decide: bool = True) -> Network:
-    from bevel_tui.cli.common.deployed_network import find_deployed_network
-
-    if given["preset"] is not None:
-        return options.load_network(given["preset"], given["own"], decide=decide)
-    return asyncio.run(find_deployed_network(given["own"], given["kubeconfig"]))
 
 
 def _read_request(given: dict[str, Any]) -> dict[str, Any]:
@@ -214,18 +210,23 @@ def _read_transient(entry: str) -> tuple[str, bytes]:
         raise click.UsageError(f"--transient {key}: {value[1:]} cannot be read: {reason}.") from None
 
 
-def _edit_preset(preset: str | None, source: ContractSource) -> str | None:
+def _edit_preset(preset: str, source: ContractSource) -> str | None:
     """The text of the preset with the contract; None if it has the contract already. Raises BevelError."""
     from ruamel.yaml.error import YAMLError
 
+    from bevel_tui.cli.common.deployed_network import write_show_command
     from bevel_tui.network import load
     from bevel_tui.network.update_preset import update_text
 
-    if preset is None or not Path(preset).is_file():
+    deployed = options.get_found_network()
+    if deployed is not None or not Path(preset).is_file():
+        show_command = (
+            write_show_command(deployed.found) if deployed else f"bevel-tui presets show {preset.removesuffix('.yaml')}"
+        )
         raise BevelError(
             Code.USAGE,
             "This ledger's contracts are part of the preset, so the command needs your preset file.",
-            remedy=f"Add --preset FILE. To copy a shipped preset: bevel-tui presets {preset or 'NAME'} > my-network.yaml",
+            remedy=f"Save the preset, and specify that file with --preset: {show_command} > my-network.yaml",
         )
     text = load.read_text(Path(preset))
     before = load.parse(text, source=preset)
@@ -238,16 +239,28 @@ def _edit_preset(preset: str | None, source: ContractSource) -> str | None:
     return None if new_text == text else new_text
 
 
-def _confirm_run(network: Network, given: dict[str, Any]) -> None:
-    """Ask before the first deployment of a network, which is much more than the user has named. Raises BevelError."""
+def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]) -> None:
+    """Ask if the run does more than the user has named: a first deployment, or other edits of the preset. Raises BevelError."""
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+    from bevel_tui.cli.common.confirmation import announce_edits, confirm, describe_contexts
 
-    if not given["yes"] and asyncio.run(read_deployed(network, kubeconfig=given["kubeconfig"])) is None:
+    deployed = asyncio.run(read_deployed(network, kubeconfig=given["kubeconfig"]))
+    if deployed is None:
         question = (
             f"Network {network.name} is not running. Deploy it with the contract to {describe_contexts(network)}?"
         )
-        confirm(question, yes=False, remedy="Deploy the network first, or add --yes to deploy it with the contract.")
+        confirm(
+            question, yes=given["yes"], remedy="Deploy the network first, or add --yes to deploy it with the contract."
+        )
+        return
+    wanted = contracts.add_contract(network, source) or network
+    with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
+        deployed = contracts.add_contract(deployed, source) or deployed
+    if announce_edits(wanted, deployed):
+        question = f"Deploy these changes with the contract to network {network.name} in {describe_contexts(network)}?"
+        confirm(
+            question, yes=given["yes"], remedy="Deploy the preset first, or add --yes to deploy it with the contract."
+        )
 
 
 async def _deploy_contract(network: Network, source: ContractSource, given: dict[str, Any]) -> ContractResult:

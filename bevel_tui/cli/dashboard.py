@@ -56,7 +56,7 @@ def command(
     \b
     Examples:
       bevel-tui dashboard
-      bevel-tui dashboard --preset my-network.yaml --readonly
+      bevel-tui dashboard my-network --readonly
     """
     from bevel_tui.cli.common.options import shows_screens
     from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
@@ -68,7 +68,7 @@ def command(
             remedy="Without a terminal, use bevel-tui diagnose or bevel-tui check.",
         )
     shrink_tls_buffers()
-    network = options.load_network(preset, own) if preset is not None else None
+    network = options.load_deployed(preset, own) if preset is not None else None
     contexts = () if network is not None else options.named_contexts()
     every = None if no_probe else probe
     namespaces = options.named_namespaces()
@@ -88,7 +88,7 @@ def command(
             watching,
             kubeconfig=kubeconfig,
             readonly=readonly,
-            preset=preset,
+            preset=None if options.get_found_network() else preset,
             network=network.name if network is not None else None,
             probe=every,
             contexts=contexts,
@@ -118,7 +118,6 @@ def build_screen(
     `rehearsal`: the clusters are simulated and end with this program. `preset` is the deployed preset.
     `network`: show only this one. `setup`: the state of the wizard, if the dashboard was opened from it.
     """
-    from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.connect import write_files
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.ui.dashboard.cli_callbacks import Tools
@@ -126,7 +125,6 @@ def build_screen(
     from bevel_tui.ui.dashboard.snapshot_source import Source
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
-    from bevel_tui.ui.widgets.dialog import show_error
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Hooks, Setup
 
@@ -141,20 +139,9 @@ def build_screen(
 
     def retry(name: str) -> None:
         if (network := source.network(name)) is not None:
-            dashboard.run_worker(repair(network), name="repair", group="repair", exclusive=True)
-
-    async def repair(network: Network) -> None:
-        deployed = await read_deployed(network, kubeconfig=kubeconfig)
-        if deployed is None:
-            error = BevelError(
-                Code.USAGE,
-                f"No cluster that responds stores the preset of network {network.name}. Nothing was changed.",
-                remedy="Press E to see what your preset would change, and deploy it from there.",
-            )
-            show_error(dashboard.app, error)
-            return
-        deployment = Deployment(network=deployed, options=RunOptions(kubeconfig=kubeconfig), rehearsal=rehearsal)
-        dashboard.app.push_screen(DeployScreen(deployment))
+            options = RunOptions(kubeconfig=kubeconfig)
+            deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
+            dashboard.app.push_screen(DeployScreen(deployment))
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)

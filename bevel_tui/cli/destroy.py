@@ -12,6 +12,7 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.shell import quoted
 
 if TYPE_CHECKING:
@@ -29,13 +30,35 @@ if TYPE_CHECKING:
 @options.color
 @click.pass_context
 def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
-    """Remove a network from its clusters. Ledger data is kept unless you use --purge-data.
+    """Remove a network from its clusters. Without --purge-data, it is only stopped: `deploy` resumes it with its ledger.
 
     \b
     Examples:
-      bevel-tui destroy --preset my-network.yaml
+      bevel-tui destroy my-network
+      bevel-tui destroy my-network --purge-data
     """
-    ctx.exit(destroy(options.require_preset(preset), **given))
+    name = options.require_preset(preset)
+    if given["yes"]:
+        _refuse_guess(is_named=preset is not None)
+    ctx.exit(destroy(name, **given))
+
+
+def _refuse_guess(*, is_named: bool) -> None:
+    """Check that the command line leaves no doubt about the network, because nobody reads a question. Raises BevelError."""
+    deployed = options.get_found_network()
+    if deployed is None or (is_named and not deployed.unread):
+        return
+    name, context = deployed.network.name, quoted(deployed.found.contexts[0])
+    raise BevelError(
+        Code.USAGE,
+        "With --yes, destroy needs the network's context."
+        if is_named
+        else "With --yes, destroy needs the network's name.",
+        details=tuple(f"context {unread} cannot be read, and may have another network" for unread in deployed.unread),
+        remedy=f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}"
+        if deployed.unread
+        else f"If you mean network {name}, add its name: bevel-tui destroy {name}",
+    )
 
 
 def destroy(
@@ -72,7 +95,11 @@ def destroy(
         flags = options.repeat_options(own)
         if kubeconfig:
             flags += f" --kubeconfig {quoted(kubeconfig)}"
-        write_summary(view, color, _next_steps(view, f"--preset {quoted(preset)}{flags}"))
+        needs_file = options.get_found_network() is None and (
+            flags or any(each.kubeconfig for each in network.clusters)
+        )
+        target = f"--preset {quoted(preset)}" if needs_file else network.name
+        write_summary(view, color, _next_steps(view, target + flags))
     return code
 
 

@@ -69,7 +69,7 @@ def command(
     \b
     Examples:
       bevel-tui diagnose                         networks in all contexts
-      bevel-tui diagnose --preset my-network.yaml -o json
+      bevel-tui diagnose my-network -o json
       bevel-tui diagnose --save now.json         to read it on another machine
     """
     from bevel_tui.output.pager import paged
@@ -82,7 +82,9 @@ def command(
     with paged():
         diagnosis = api.diagnose(snapshot, kubeconfig=kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, network)
-        diagnosis = adapt_findings(diagnosis, snapshot, preset_option=f"--preset {quoted(preset)}" if preset else "")
+        has_file = preset is not None and options.get_found_network() is None
+        preset_option = f"--preset {quoted(preset or '')}{options.repeat_options(own)}" if has_file else ""
+        diagnosis = adapt_findings(diagnosis, snapshot, preset_option=preset_option)
         if output == "prompt":
             code = _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)
         else:
@@ -100,7 +102,7 @@ def get_snapshot(
         if preset or contexts or namespaces:
             raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
         return api.load_snapshot(file), None
-    networks = [] if preset is None else [options.load_network(preset, own)]
+    networks = [] if preset is None else [options.load_deployed(preset, own)]
     search_contexts = () if networks else contexts  # with a preset, these options choose the contexts of its clusters
     snapshot = asyncio.run(
         api.snapshot(networks, search_contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces)
@@ -126,7 +128,7 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
 
 
 def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color: str, *, checked: bool) -> int:
-    from bevel_tui.diagnosis.rules.not_yet_created import may_be_deployed
+    from bevel_tui.diagnosis.rules.not_yet_created import is_stopped, may_be_deployed
     from bevel_tui.output import diagnosis as findings
     from bevel_tui.output.choose_renderer import results
 
@@ -164,8 +166,14 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
             for network in snapshot.networks
             if _is_readable(network) and not may_be_deployed(snapshot, network)
         ]
+        stopped_networks = {network.name for network in snapshot.networks if is_stopped(snapshot, network)}
         for network in absent_networks:
-            looked_at += f" No part of network {network} is installed. To deploy it: bevel-tui deploy --preset FILE"
+            if network in stopped_networks:
+                looked_at += (
+                    f" Network {network} is stopped, with its data kept. To resume it: bevel-tui deploy {network}"
+                )
+            else:
+                looked_at += f" No part of network {network} is installed. To deploy it: bevel-tui deploy --preset FILE"
         if not (checked or diagnosis.findings):
             looked_at += " Addresses were not checked (--no-checks). To test them, run bevel-tui check."
         is_deployed = not snapshot.networks or len(absent_networks) < len(snapshot.networks)

@@ -31,8 +31,8 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
     \b
     Examples:
-      bevel-tui dns --preset my-network.yaml   the records and their state
-      bevel-tui dns --preset my-network.yaml -o zone    lines for a zone file
+      bevel-tui dns my-network.yaml            the records and their state
+      bevel-tui dns -o zone    lines for a zone file
     """
     ctx.exit(show_records(options.require_preset(preset), **given))
 

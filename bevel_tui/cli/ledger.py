@@ -69,7 +69,7 @@ def command(ctx: click.Context, /, entry: str | None, preset: str | None, own: t
     arguments = LedgerArguments(**given)
     if entry is not None and (arguments.follow or arguments.since is not None):
         raise click.UsageError("--follow and --since apply only to lists: omit them to print one block or transaction.")
-    network = _choose_network(preset, own, arguments.kubeconfig)
+    network = options.load_deployed(preset, own)
     _require_known_names(network, arguments)
     if entry is not None:
         ctx.exit(asyncio.run(_print_entry(network, entry, arguments)))
@@ -90,15 +90,6 @@ class LedgerArguments:
     output: str
     kubeconfig: str | None
     color: str
-
-
-def _choose_network(preset: str | None, own: tuple[str, ...], kubeconfig: str | None) -> Network:
-    """The network of a preset, or else the only one in the contexts. Raises BevelError."""
-    from bevel_tui.cli.common.deployed_network import find_deployed_network
-
-    if preset is not None:
-        return options.load_network(preset, own)
-    return asyncio.run(find_deployed_network(own, kubeconfig))
 
 
 def _require_known_names(network: Network, arguments: LedgerArguments) -> None:
@@ -140,7 +131,7 @@ def _open_screen(network: Network, arguments: LedgerArguments) -> int:
         kubeconfig=arguments.kubeconfig,
         channel=arguments.channel,
         organization=arguments.organization,
-        preset_option=Paper.preset_option,
+        preset_option=f"--preset {Paper.preset_option}" if options.get_found_network() else Paper.preset_option,
         find_simulated=partial(_has_simulated_cluster, network, arguments.kubeconfig),
     )
     with api.terminal_taken():

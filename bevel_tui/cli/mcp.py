@@ -44,6 +44,7 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
             "This command needs the Python package mcp, which is not installed.",
             remedy="In the folder of bevel-tui, run: pip install '.[mcp]'",
         )
+    from bevel_tui.api.inventory import read_deployed
     from bevel_tui.assistant.evidence import Evidence
     from bevel_tui.assistant.server import build_server
 
@@ -51,13 +52,14 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
     if file is not None and (preset or contexts or namespaces):
         raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
     saved = None if file is None else api.load_snapshot(file)
-    networks = [] if preset is None else [options.load_network(preset, own)]
+    networks = [] if preset is None else [options.load_deployed(preset, own)]
 
     async def take_snapshot() -> Snapshot:
         if saved is not None:
             return saved
         search_contexts = () if networks else contexts
-        return await api.snapshot(networks, search_contexts, kubeconfig=kubeconfig, probe=True, namespaces=namespaces)
+        deployed = [await read_deployed(network, kubeconfig=kubeconfig) or network for network in networks]
+        return await api.snapshot(deployed, search_contexts, kubeconfig=kubeconfig, probe=True, namespaces=namespaces)
 
     with api.terminal_taken():  # a credential plugin must not read the protocol
         asyncio.run(build_server(Evidence(take_snapshot, kubeconfig, is_live=saved is None)).run_stdio_async())

@@ -6,8 +6,9 @@ import textwrap
 
 import click
 
-from bevel_tui.cli.common import help_format
+from bevel_tui.cli.common import help_format, options
 from bevel_tui.network import shipped
+from bevel_tui.records.errors import BevelError, Code
 
 
 @click.group(cls=help_format.Group, invoke_without_command=True)
@@ -29,13 +30,50 @@ def command(ctx: click.Context, /) -> None:
 
 
 @command.command()
-@click.argument("name", type=click.Choice(shipped.names()), metavar="NAME")
-def show(name: str) -> None:
-    """Print a shipped preset: bevel-tui presets show besu-two-clusters > my-network.yaml"""
+@click.argument("name", required=False, shell_complete=options.complete_preset)
+@click.option(
+    "--context",
+    "contexts",
+    metavar="CONTEXT",
+    multiple=True,
+    help="Print the network in this context, even if a shipped preset has its name.",
+)
+@options.kubeconfig
+def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) -> None:
+    """Print a shipped preset, or the preset of a deployed network. Without NAME, print that of the only network.
+
+    \b
+    Examples:
+      bevel-tui presets show besu-two-clusters > my-network.yaml
+      bevel-tui presets show > deployed.yaml
+    """
     from bevel_tui.network.save import HEADER
     from bevel_tui.output.pager import paged
 
-    # only a checkout has the schema that the first line names
-    _, _, text = (shipped.read(name) or b"").decode("utf-8").partition("\n")
+    if name in shipped.names() and not contexts:
+        # only a checkout has the schema that the first line names
+        text = HEADER + "\n" + (shipped.read(str(name)) or b"").decode("utf-8").partition("\n")[2]
+    else:
+        text = _read_deployed_preset(name, contexts, kubeconfig)
     with paged():
-        click.echo(f"{HEADER}\n{text}", nl=False)
+        click.echo(text, nl=False)
+
+
+def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) -> str:
+    from bevel_tui.cli.common.deployed_network import NoNetworkError, find_deployed_network
+    from bevel_tui.network.save import dump
+
+    try:
+        deployed = find_deployed_network(name, contexts, kubeconfig)
+    except NoNetworkError as error:
+        if name is None or contexts:
+            raise
+        raise BevelError(
+            Code.USAGE,
+            f"{name} is neither a shipped preset nor a network in your contexts.",
+            details=error.details,
+            remedy=f"Shipped presets: {', '.join(shipped.names())}.",
+        ) from None
+    if deployed.found.state == "unrecorded":
+        click.echo("note: The clusters store only the first preset of this network.", err=True)
+    return dump(deployed.network)

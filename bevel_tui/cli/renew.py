@@ -61,16 +61,15 @@ def command(
 
     \b
     Examples:
-      bevel-tui renew --preset my-network.yaml --dry-run
-      bevel-tui renew --preset my-network.yaml --within 60d --yes
-      bevel-tui renew --preset my-network.yaml --ca --as carrier
+      bevel-tui renew --dry-run
+      bevel-tui renew --within 60d --yes
+      bevel-tui renew --ca --as carrier
     """
-    preset = options.require_preset(preset)
-    network = options.load_network(preset, own)
+    network = options.load_deployed(preset, own)
     ctx.exit(
         asyncio.run(
             _renew_certificates(
-                network, preset, within, kubeconfig, color, ca=ca, dry_run=dry_run, yes=yes, as_json=output == "jsonl"
+                network, within, kubeconfig, color, ca=ca, dry_run=dry_run, yes=yes, as_json=output == "jsonl"
             )
         )
     )
@@ -78,7 +77,6 @@ def command(
 
 async def _renew_certificates(
     network: Network,
-    preset: str,
     within: float,
     kubeconfig: str | None,
     color: str,
@@ -109,7 +107,7 @@ async def _renew_certificates(
                 f"None of your certificates expires within {within / 86400:g} days, so there is nothing to renew."
             )
         return ExitCode.OK
-    question = f"Renew {len(work)} identities in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
+    question = f"Renew {len(work)} identities of network {network.name} in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
     confirm(question, yes=yes)
     with cancel_on_signals() as cancel:
         async with aclosing(
@@ -119,7 +117,7 @@ async def _renew_certificates(
                 line(paper, renewal, as_json=as_json)
     if not as_json:
         paper.line("bevel-tui renewed all certificates that expire within the specified period.")
-        for sentence in list_next_steps(network, work, preset):
+        for sentence in list_next_steps(network, work):
             paper.line(sentence)
     sys.stdout.flush()
     return ExitCode.OK

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from bevel_tui.api.backup_files import RestoreOptions, open_backup, restore_files
+from bevel_tui.api.backup_files import RestoreOptions, choose_kubeconfig, open_backup, restore_files
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.records.errors import BevelError, Code
@@ -80,8 +80,10 @@ def command(
 
     backup, identities = open_backup(file, keys, _ask_passphrase)
     target_context = context or backup.context
+    kubeconfig = choose_kubeconfig(backup, target_context, kubeconfig)
+    place = f"context {target_context}" + (f" of {kubeconfig}" if kubeconfig else "")
     confirm(
-        f"Restore {backup.organization} in network {backup.network} (backed up {backup.taken}) to context {target_context}?",
+        f"Restore {backup.organization} in network {backup.network} (backed up {backup.taken}) to {place}?",
         yes=yes,
     )
     wanted = RestoreOptions(

@@ -45,7 +45,7 @@ def command(
     \b
     Examples:
       bevel-tui status                              networks in all contexts
-      bevel-tui status --preset my-network.yaml     the network in a preset
+      bevel-tui status my-network.yaml              the network in a preset
     """
     from bevel_tui.output import status
     from bevel_tui.output.choose_renderer import results

@@ -5,17 +5,18 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_client
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.clusters.read_revisions import release_records
+from bevel_tui.clusters.state import recorded_state
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.entry_points import run_of
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.context_option import use_access_of
 from bevel_tui.network.defaults import is_resolved, resolve_defaults
-from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 
 #: seconds for an inventory that may replace example domains
@@ -61,33 +62,54 @@ async def read_deployed_network(network: Network, kubeconfig: str | None = None)
     return None if deployed is None else use_access_of(network, deployed)
 
 
+async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
+    """Whether releases of this operator's organizations are installed. Raises BevelError and ApiError."""
+    own = [organization for organization in network.organizations if organization.managed]
+    clusters = await connect_all(network, {organization.cluster for organization in own}, kubeconfig)
+    try:
+        for organization in own:
+            records = await release_records(clusters[organization.cluster].client, namespace_of(network, organization))
+            if any(revisions[-1].network == network.name for revisions in records.values()):
+                return True
+        return False
+    finally:
+        await close_connections(clusters.values())
+
+
 async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
-    """Return the Network of the first inventory that arrives, so that a lost cluster delays no command."""
+    """Return the Network of the first inventory of a deployment that arrives, so that a lost cluster delays no command.
+
+    Without one, that of a stopped network counts, or that of a backup.
+    """
     used = {organization.cluster for organization in network.organizations if organization.managed}
     readings = [
-        asyncio.create_task(_read_inventory(network.name, cluster.context, cluster.kubeconfig or kubeconfig))
+        asyncio.create_task(_read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig))
         for cluster in network.clusters
         if cluster.name in used
     ]
+    histories = []
     try:
         for reading in asyncio.as_completed(readings, timeout=_PATIENCE):
-            if (applied := await reading) is not None:
-                return applied
+            histories.append(await reading)
+            if histories[-1].inventory and not histories[-1].inventory_backup:
+                break
     except TimeoutError:
         pass  # the command reports the clusters that do not respond
     finally:
         for task in readings:
             task.cancel()
         await asyncio.gather(*readings, return_exceptions=True)
+    with suppress(BevelError):  # of a newer version, which the command reports
+        if recorded_state.select_inventory(histories):
+            return recorded_state.recall_network(network.name, histories)
     return None
 
 
-async def _read_inventory(network: str, context: str, kubeconfig: str | None) -> Network | None:
+async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state.StoredHistory:
     with suppress(BevelError, ApiError):
         client = await connect_client(context, kubeconfig)
         try:
-            text = (await inventory.read(client, network) or {}).get(inventory.NETWORK_KEY)
-            return None if text is None else parse_stored(text, source=f"the inventory of {network}")
+            return await recorded_state.read_history(client, network)
         finally:
             await client.close()
-    return None
+    return recorded_state.StoredHistory()

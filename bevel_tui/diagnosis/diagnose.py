@@ -5,6 +5,8 @@ A rule only sees its own kind of object, so that it stays small. What needs seve
 
 from __future__ import annotations
 
+import re
+
 from bevel_tui.diagnosis.causes.circumstances import add_circumstances
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
 from bevel_tui.diagnosis.causes.passed_checks import is_disproved
@@ -20,6 +22,8 @@ from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
 from bevel_tui.records.shell import quoted, use_kubeconfig
 from bevel_tui.records.snapshot import Snapshot
+
+_NETWORK_COMMAND = re.compile(r"(^|&& )bevel-tui (?!restore )")
 
 
 def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
@@ -48,14 +52,6 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
     all_findings = calm_findings(
         f.model_copy(update={"severity": "info"}) if is_passing(snapshot, f) else f for f in all_findings
     )
-    for network in snapshot.networks:
-        if network.other_contexts:
-            all_findings = [
-                finding.model_copy(update={"command": network.with_contexts(finding.command)})
-                if finding.command
-                else finding
-                for finding in all_findings
-            ]
     own_kubeconfigs = {cluster.cluster: cluster.kubeconfig for cluster in snapshot.clusters if cluster.kubeconfig}
 
     def localize(finding: Finding) -> Finding:
@@ -82,7 +78,7 @@ def _insert_kubeconfig(finding: Finding, of_cluster: str | None, kubeconfig: str
     clusters for bevel-tui, which reads the others from the preset."""
 
     command = use_kubeconfig(finding.command, of_cluster) if finding.command else None
-    if command and kubeconfig and "bevel-tui " in command and " --preset " in command:
+    if command and kubeconfig and _NETWORK_COMMAND.search(command):
         command = f"{command} --kubeconfig {quoted(kubeconfig)}"
     remedy = use_kubeconfig(finding.remedy, of_cluster)
     return finding.model_copy(update={"remedy": remedy, "command": command})

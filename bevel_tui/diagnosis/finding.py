@@ -10,7 +10,6 @@ from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_na
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.masking.redaction import has_hint_of_secret, mask_text
-from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
@@ -139,7 +138,6 @@ def advise_rollback(release: str, where: str, revision: int) -> tuple[str, str]:
 
 
 def bevel_tui_command(network: str, words: str = "") -> str:
-    """A complete bevel-tui command for a network. It first fetches the preset that is stored in the cluster."""
-    fetch_command = kubectl(HOME, f"get configmap bevel-tui-{network} -o 'jsonpath={{.data.network\\.yaml}}'")
-    preset = f"{network}.from-cluster.yaml"  # never the name of a user's preset
-    return f"{fetch_command} > {preset} && bevel-tui {words or 'deploy '}--preset {preset}"
+    """A bevel-tui command that uses the preset in a network's clusters. `words` are its name and options; default: deploy."""
+    verb, *options = words.split() or ["deploy"]
+    return " ".join(("bevel-tui", verb, network, *options))

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from typing import Any
 
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -40,7 +43,7 @@ def use_contexts(network: Network, contexts: Iterable[str]) -> Network:
 
 def use_access_of(preset: Network, deployed: Network) -> Network:
     """The deployed Network with what differs between its operators taken from a preset: the contexts and kubeconfigs of the
-    clusters, and which organizations are managed. Other edits of the preset do not count."""
+    clusters, the managed organizations, the settings of the checks, and where Vault's token is. Other edits of the preset do not count."""
     ways = {cluster.name: {"context": cluster.context, "kubeconfig": cluster.kubeconfig} for cluster in preset.clusters}
     is_managed = {organization.name: organization.managed for organization in preset.organizations}
     clusters = tuple(cluster.model_copy(update=ways.get(cluster.name)) for cluster in deployed.clusters)
@@ -48,7 +51,33 @@ def use_access_of(preset: Network, deployed: Network) -> Network:
         organization.model_copy(update={"managed": is_managed.get(organization.name, organization.managed)})
         for organization in deployed.organizations
     )
-    return deployed.model_copy(update={"clusters": clusters, "organizations": organizations})
+    vault = deployed.vault
+    if vault is not None and preset.vault is not None:
+        vault = vault.model_copy(update={"token": preset.vault.token})
+    return deployed.model_copy(
+        update={"clusters": clusters, "organizations": organizations, "probe": preset.probe, "vault": vault}
+    )
+
+
+def list_edits(preset: Network, deployed: Network) -> list[str]:
+    """The changes of a preset that are not deployed, as ``path: old -> new``. What it omits stays as it is."""
+    wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
+    running = use_access_of(preset, deployed)
+    return list(
+        _compare(running.model_dump(mode="json", by_alias=True), wanted.model_dump(mode="json", by_alias=True), "")
+    )
+
+
+def _compare(old: Any, new: Any, path: str) -> Iterator[str]:
+    if isinstance(old, list) and isinstance(new, list) and all(isinstance(e, dict) and "name" in e for e in old + new):
+        old, new = ({entry["name"]: entry for entry in entries} for entries in (old, new))
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key in old | new:
+            yield from _compare(old.get(key), new.get(key), f"{path}.{key}".lstrip("."))
+    elif isinstance(old, dict) or isinstance(new, dict):
+        yield f"{path}: {'added' if isinstance(new, dict) else 'removed'}"
+    elif old != new:
+        yield f"{path}: {old} -> {new}"
 
 
 def _usage_error(message: str, names: list[str]) -> BevelError:

@@ -16,7 +16,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, TextIO
 
-from bevel_tui.views.own_preset import use_own_preset
 from bevel_tui.views.state_labels import Span, clean
 
 
@@ -106,8 +105,6 @@ class Paper:
         text = clean(text)
         if self.preset_option:
             text = text.replace("--preset FILE", self.preset_option)
-            # the commands that fetch a copy name the kubeconfig themselves
-            text = use_own_preset(text, self.preset_option.partition(" --kubeconfig ")[0])
         if not self.colour or not style or not text:
             return text
         from rich.color import ColorSystem

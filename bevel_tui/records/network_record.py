@@ -21,5 +21,5 @@ def inventory_name(network: str) -> str:
 
 
 def founding_name(network: str) -> str:
-    """The ConfigMap with the permanent facts of the ledger. `destroy` keeps it without --purge-data."""
+    """The ConfigMap with the permanent facts of the ledger. `destroy` keeps it without --purge-data, and adds the last inventory."""
     return inventory_name(network) + FOUNDING_SUFFIX

@@ -70,8 +70,9 @@ def in_context(text: str, context: str) -> str:
 
 
 def use_kubeconfig(text: str, kubeconfig: str | None) -> str:
-    """Insert a kubeconfig into the kubectl and helm commands of `text` that name a context. None: `text` unchanged."""
+    """Insert a kubeconfig into the kubectl, helm and restore commands of `text` that name a context. None: `text` unchanged."""
     if kubeconfig:
         for tool, option in (("kubectl", "--context"), ("helm", "--kube-context")):
             text = text.replace(f"{tool} {option}", f"{tool} --kubeconfig {quoted(kubeconfig)} {option}")
+        text = text.replace("KEY-FILE --context", f"KEY-FILE --kubeconfig {quoted(kubeconfig)} --context")
     return text

@@ -23,7 +23,7 @@ _NODE_SIGNS = {
     "ok": "●", "unchanged": "●", "running": "◐", "waiting": "◐", "warning": "!", "unknown": "?", "failed": "✗", "timed-out": "✗",
 }  # fmt: skip
 #: states by urgency
-_WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting", "cancelled", PLANNED, "absent", "skipped", "ok")  # fmt: skip
+_WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting", "cancelled", PLANNED, "absent", "skipped", "ok", "stopped")  # fmt: skip
 #: cells: the narrowest and the widest box, the arrows between two boxes, and the line that joins more boxes
 _NARROWEST, _WIDEST, _ARROWS, _MARGIN = 18, 48, 9, 1
 

@@ -23,7 +23,7 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
             if deploy_command is not None:
                 command, remedy = deploy_command, "Deploy again to restore the release's objects."
         if command:
-            command = use_own_preset(command, preset_option)
+            command = use_own_preset(command, snapshot, preset_option)
         findings.append(
             finding if command == finding.command else finding.model_copy(update={"command": command, "remedy": remedy})
         )
@@ -40,6 +40,5 @@ def _deploy_command(finding: Finding, snapshot: Snapshot) -> str | None:
         return None
     for network in snapshot.networks:
         if cluster is not None and finding.namespace in network.namespaces.get(finding.cluster, ()):
-            command = bevel_tui_command(network.name, "deploy ").replace("CONTEXT", cluster.context or cluster.cluster)
-            return network.with_contexts(command)
+            return bevel_tui_command(network.name)
     return None

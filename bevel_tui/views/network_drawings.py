@@ -121,9 +121,10 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
         }
         for step in network.steps:
             if step.release in releases and (step.cluster, step.organization) == (place.cluster, place.organization):
-                state = (
-                    "unknown" if cluster is None or row.state == "unknown" else _judge_node(cluster, step, diagnosis)
-                )
+                if cluster is None or row.state in {"unknown", "stopped"}:
+                    state = "stopped" if row.state == "stopped" else "unknown"
+                else:
+                    state = _judge_node(cluster, step, diagnosis)
                 nodes.append((str(step.release), Node(name_role(str(step.release), place.organization or ""), state)))
     return nodes
 

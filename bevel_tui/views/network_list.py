@@ -35,6 +35,7 @@ class NetworkSummary:
     details: str
     drawing: Drawing
     simulated: bool
+    is_stopped: bool = False
 
 
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
@@ -70,8 +71,20 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
     details = (title, few(list(facts.clusters)), f"block {max(heights)}" if heights else "")
     health = f"{sum(node.state == 'ok' for node in nodes)}/{len(nodes)} nodes" if nodes else word(rows.state)
+    if rows.stopped:
+        health, attention = (
+            word("stopped"),
+            attention or "The ledger data is kept. Press Enter to resume the network, or to purge it.",
+        )
     return NetworkSummary(
-        facts, rows.state, health, attention, " · ".join(filter(None, details)), drawing, rows.simulated
+        facts,
+        rows.state,
+        health,
+        attention,
+        " · ".join(filter(None, details)),
+        drawing,
+        rows.simulated,
+        bool(rows.stopped),
     )
 
 

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.shell import quoted
 from bevel_tui.views.checks import is_closable
+
+if TYPE_CHECKING:
+    from bevel_tui.network.model import Network
 
 
 class NextStep(NamedTuple):
@@ -28,23 +31,26 @@ def after(
     rehearsal: bool = False,
     records_missing: bool = False,
     checks: Sequence[CheckResult] = (),
+    network: Network | None = None,
 ) -> tuple[NextStep, ...]:
     """Commands to run after a deployment.
 
     `preset` is the deployed file or name, None if the answers were not saved. `flags` are more options, quoted, with a
     leading space. `rehearsal`: the simulated clusters end with the program, so no command may need them.
-    `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run.
+    `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run. With the
+    `network`, commands name it in the place of its file, if that name is enough to find it.
     """
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the remedy says what to do
-    steps = (
-        _after_rehearsal(preset, flags)
-        if rehearsal
-        else _after_deployment(finished, preset, flags, kubeconfig, records_missing)
-    )
-    if rehearsal or preset is None:
+    if rehearsal:
+        return tuple(_after_rehearsal(preset, flags))
+    kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
+    options = f"--preset {quoted(preset)}{flags}{kubeconfig_option}" if preset is not None else ""
+    if network is not None and not flags and not any(cluster.kubeconfig for cluster in network.clusters):
+        options = f"{network.name}{kubeconfig_option}"
+    steps = _after_deployment(finished, preset, flags, kubeconfig, records_missing, options)
+    if not options:
         return tuple(steps)
-    options = f"--preset {quoted(preset)}{flags}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
     urgent = [NextStep("Close the network to strangers", f"bevel-tui close {options}")] if is_closable(checks) else []
     if any(check.code in ("tls-expires-soon", "tls-expired") for check in checks):
         urgent.append(NextStep("Renew the certificates", f"bevel-tui renew {options}"))
@@ -63,8 +69,9 @@ def _after_rehearsal(preset: str | None, flags: str) -> Iterator[NextStep]:
 
 
 def _after_deployment(
-    finished: RunFinished, preset: str | None, flags: str, kubeconfig: str | None, records_missing: bool
+    finished: RunFinished, preset: str | None, flags: str, kubeconfig: str | None, records_missing: bool, running: str
 ) -> Iterator[NextStep]:
+    """`running` are the words that name the deployed network in a command; empty if there are none."""
     kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
     name = f" --preset {quoted(preset)}{flags}{kubeconfig_option}" if preset is not None else ""
     if finished.exit_code == ExitCode.CLUSTER:
@@ -82,9 +89,10 @@ def _after_deployment(
         if preset is not None:
             yield NextStep("Continue where this run stopped", f"bevel-tui deploy{name}")
         return
-    yield NextStep("Watch the network", f"bevel-tui dashboard{name or kubeconfig_option}")
+    yield NextStep("Watch the network", f"bevel-tui dashboard{f' {running}' if running else kubeconfig_option}")
+    if running:
+        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check {running}")
     if preset is not None:
-        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check{name}")
         yield NextStep(
             "After you change the preset, see what a deployment would change", f"bevel-tui plan{name} --diff"
         )

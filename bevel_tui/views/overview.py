@@ -5,21 +5,22 @@ A state is the worst one that is known. Objects that cannot be read are ``unknow
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from collections.abc import Container, Iterable, Mapping
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
+from bevel_tui.diagnosis.rules.not_yet_created import is_stopped
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
 from bevel_tui.views import object_health
 
-State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent"]
+State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 
-#: the worst state first
-_ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent", "ok")
+#: the worst state first. A stopped network says nothing about those that run beside it
+_ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent", "ok", "stopped")
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +75,8 @@ class Overview:
     platforms: tuple[str, ...]
     clusters: tuple[ClusterRow, ...]
     simulated: bool
+    #: the networks that were removed with their data kept
+    stopped: tuple[str, ...] = ()
 
     @property
     def state(self) -> State:
@@ -89,13 +92,15 @@ def worst(states: Iterable[State]) -> State:
 
 def overview(snapshot: Snapshot, diagnosis: Diagnosis) -> Overview:
     """The rows for a snapshot. Clusters are in the snapshot's order, organizations in the plan's."""
-    rows = tuple(_cluster_row(snapshot, cluster, diagnosis) for cluster in snapshot.clusters)
+    stopped = tuple(network.name for network in snapshot.networks if is_stopped(snapshot, network))
+    rows = tuple(_cluster_row(snapshot, cluster, diagnosis, stopped) for cluster in snapshot.clusters)
     rows += tuple(_missing_cluster(name, context) for name, context in snapshot.unseen.items())
     return Overview(
         tuple(network.name for network in snapshot.networks),
         tuple(network.platform for network in snapshot.networks),
         rows,
         any(cluster.simulated for cluster in snapshot.clusters),
+        stopped,
     )
 
 
@@ -133,17 +138,26 @@ def belongs(finding: Finding, place: Place) -> bool:
     return finding.cluster == place.cluster and finding.namespace in place.namespaces
 
 
-def _cluster_row(snapshot: Snapshot, cluster: ClusterSnapshot, diagnosis: Diagnosis) -> ClusterRow:
+def _cluster_row(
+    snapshot: Snapshot, cluster: ClusterSnapshot, diagnosis: Diagnosis, stopped: Container[str]
+) -> ClusterRow:
     cluster_findings = [finding for finding in diagnosis.findings if finding.cluster == cluster.cluster]
     rows = tuple(
         _organization_row(snapshot, cluster, place, cluster_findings) for place in places(snapshot, cluster.cluster)
+    )
+    rows = tuple(
+        replace(row, state="stopped") if row.place.network in stopped and row.state in {"absent", "waiting"} else row
+        for row in rows
     )
     organization_namespaces = {name for row in rows for name in row.place.namespaces}
     other_findings = [finding for finding in cluster_findings if finding.namespace not in organization_namespaces]
     checks = [c for c in snapshot.checks if c.cluster == cluster.cluster]
     nodes = cluster.of("Node")
     reachable = cluster.access.state == "ok"
-    state: State = worst((*(row.state for row in rows), _of_findings(other_findings))) if reachable else "failed"
+    states = [row.state for row in rows if row.place.network not in stopped or row.state != "ok"]
+    if (other_state := _of_findings(other_findings)) != "ok":
+        states.append(other_state)
+    state: State = worst(states) if reachable else "failed"
     return ClusterRow(
         cluster.cluster,
         cluster.context,

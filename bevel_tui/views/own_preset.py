@@ -1,26 +1,28 @@
-"""Commands with the user's own preset.
+"""Commands of remedies and actions, as the user can paste them.
 
-Remedies and actions must work for people without the preset, so their commands fetch a copy from the cluster first. Whoever
-has named a preset can do without.
+They name their network, so that they use the deployed preset and not undeployed edits of a file. The file is needed only for a
+network that cannot be found by its name.
 """
 
 from __future__ import annotations
 
 import re
 
-_FETCH = re.compile(r"kubectl (?:(?!&&).)*get configmap (?:(?!&&).)*> \S+\.from-cluster\.yaml && ", re.DOTALL)
-_COPY = re.compile(r"--preset \S+\.from-cluster\.yaml")
+from bevel_tui.diagnosis.rules.not_yet_created import has_inventory, is_stopped
+from bevel_tui.records.snapshot import Snapshot
 
 
-def use_own_preset(text: str, preset_option: str) -> str:
-    """The text with `preset_option`, such as ``--preset my.yaml``, in the place of the copy. Without one, it stays."""
-    if not preset_option or ".from-cluster.yaml" not in text:
-        return text
-    return _COPY.sub(lambda _: preset_option, _FETCH.sub("", text))
+def use_own_preset(command: str, snapshot: Snapshot, preset_option: str) -> str:
+    """The command with `preset_option`, such as ``--preset my.yaml``, in the place of a name that leads to no preset."""
+    has_own_kubeconfigs = any(cluster.kubeconfig for cluster in snapshot.clusters)
+    for network in snapshot.networks if preset_option else ():
+        if has_own_kubeconfigs or not (has_inventory(snapshot, network.name) or is_stopped(snapshot, network)):
+            named = rf"(bevel-tui \w+) {re.escape(network.name)}(?!\S)"
+            command = re.sub(named, lambda match: f"{match[1]} {preset_option}", command)
+    return command
 
 
 def shorten_command(command: str) -> str:
-    """The command for a dialog, without the copy of the preset and without its alternative. Empty for a pipeline, which
-    explains nothing."""
-    short = use_own_preset(command, "--preset FILE").partition(" || ")[0]
+    """The command for a dialog, without its alternative. Empty for a pipeline, which explains nothing."""
+    short = command.partition(" || ")[0]
     return "" if " | " in short else short

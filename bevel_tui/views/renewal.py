@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 from bevel_tui import api
 from bevel_tui.diagnosis.certificate_list import format_day
 from bevel_tui.records.renewal import Renewal
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.views.state_labels import Line
 
@@ -45,13 +44,13 @@ def describe_renewal(one: Renewal) -> Line:
     )
 
 
-def list_next_steps(network: Network, renewed: Sequence[Renewal], preset: str) -> list[str]:
+def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
     """What is left to do after these identities were renewed, one sentence each."""
     has_new_authority = any(renewal.role == "ca" for renewal in renewed)
     sentences = []
     if has_new_authority:
         sentences.append(
-            f"Next, update the releases that contain the old CA certificate: bevel-tui deploy --preset {quoted(preset)}"
+            f"Next, update the releases that contain the old CA certificate: bevel-tui deploy {network.name}"
         )
     secrets = {renewal.name for renewal in renewed if renewal.role == "tls"}
     if has_new_authority and not all(organization.managed for organization in network.organizations):

@@ -46,6 +46,7 @@ _STATES: dict[str, tuple[str, str, str, str]] = {
     "waiting": ("pending", "…", "~", "yellow"),
     "unknown": ("unknown", "?", "?", "yellow"),
     "absent": ("not installed", "·", ".", "dim"),
+    "stopped": ("stopped", "■", "#", "dim"),
 }
 
 

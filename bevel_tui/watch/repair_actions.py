@@ -6,14 +6,13 @@ import asyncio
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.clusters.labels import HOME
+from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.helm.release_records import SECRET_PREFIX
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.job_copies import CONTROLLER_LABELS, copy_job
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.argocd import application_of
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.network_record import inventory_name
 from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec
 from bevel_tui.records.shell import helm, kubectl, quoted
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
@@ -85,13 +84,7 @@ def offer_actions(
             )
         )
     actions += _release_actions(snapshot, cluster_snapshot, kind, namespace, name, common, tools)
-    networks_by_name = {network.name: network for network in snapshot.networks}
-    return tuple(
-        action.model_copy(update={"command": networks_by_name[action.network].with_contexts(action.command)})
-        if action.network in networks_by_name
-        else action
-        for action in actions
-    )
+    return tuple(actions)
 
 
 class _Tools:
@@ -106,10 +99,8 @@ class _Tools:
         self.helm = helm(context, kubeconfig=of_cluster)
 
     def ours(self, words: str, network: str) -> str:
-        """Return a bevel-tui command for a network, with the preset from the network's inventory."""
-        preset = f"{network}.from-cluster.yaml"  # must not overwrite a preset of the user
-        read_preset = f"-n {HOME} get configmap {inventory_name(network)} -o 'jsonpath={{.data.network\\.yaml}}'"
-        return f"{self.kubectl} {read_preset} > {preset} && bevel-tui {words} --preset {preset}{self._file}"
+        """Return a bevel-tui command that uses the preset in a network's clusters."""
+        return bevel_tui_command(network, words) + self._file
 
 
 def rerun_checks_action(network: str, cluster: str, context: str, tools: _Tools) -> Action:

@@ -10,14 +10,16 @@ import contextlib
 import time
 from collections.abc import Awaitable, Callable
 
-from bevel_tui.clusters.labels import HOME, NETWORK, PART_OF
+from bevel_tui.clusters.labels import HOME, NETWORK
+from bevel_tui.clusters.state.inventory import NETWORK_KEY
+from bevel_tui.clusters.state.recorded_state import group_records
 from bevel_tui.diagnosis.object_fields import containers
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
 from bevel_tui.diagnosis.suspects import Suspects
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import Object, get_labels, get_spec, get_status
+from bevel_tui.records.objects import Object, get_spec, get_status
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
 from bevel_tui.watch import container_logs, release_and_vault_details
 from bevel_tui.watch.api_access import (
@@ -64,7 +66,7 @@ class Feed:
         self.name = way.context
         #: kubeconfig that only this cluster uses; empty: the one of all clusters
         self.own_kubeconfig = ""
-        #: names of the cluster in the networks that have an inventory there, by network
+        #: names of the cluster in the networks that have records there, by network
         self.roles: dict[str, str] = {}
         #: number of kinds that could not be read when all were requested
         self.limits = 0
@@ -255,7 +257,7 @@ class Feed:
                 raise ApiError(0, "Unreachable", f"{client.server} is no longer responding")
 
     async def _inventories(self, client: KubeClient) -> None:
-        """Read the networks that have an inventory in the cluster. Missing permissions are not an error."""
+        """Read the networks that have records in the cluster. Missing permissions are not an error."""
         try:
             config_maps = await client.list("v1", "ConfigMap", HOME)
         except ApiError as error:
@@ -264,18 +266,13 @@ class Feed:
             config_maps = []
             if error.status == 403:
                 self.silent = f"you do not have permission to list its networks (ConfigMaps in namespace {HOME})"
-        inventories = {
-            str(obj["metadata"]["labels"][NETWORK]): obj["data"]
-            for obj in config_maps
-            if "network.yaml" in (obj.get("data") or {}) and NETWORK in get_labels(obj)
-        }
-        founding = {
-            str(obj["metadata"]["labels"][PART_OF]): obj["data"]
-            for obj in config_maps
-            if "founding.yaml" in (obj.get("data") or {}) and PART_OF in get_labels(obj)
-        }
-        self.roles = {name: str(data["cluster"]) for name, data in inventories.items() if data.get("cluster")}
-        self._inventory({name: str(data["network.yaml"]) for name, data in inventories.items()}, founding)
+        histories = group_records(config_maps)
+        roles = {name: history.name_cluster(self.access.uid) for name, history in histories.items()}
+        self.roles = {name: role for name, role in roles.items() if role}
+        self._inventory(
+            {name: history.inventory[NETWORK_KEY] for name, history in histories.items() if history.inventory},
+            {name: dict(history.founding) for name, history in histories.items() if history.founding},
+        )
         from bevel_tui.clusters.connect_clusters import simulation_of
 
         simulation = await simulation_of(client)

@@ -63,8 +63,8 @@ def test_wrong_names_suggest_what_was_meant() -> None:
     assert not set(SYNONYMS) & {*COMMANDS, *ALIASES}
 
 
-def test_a_preset_without_its_option_is_explained() -> None:
-    assert "use --preset FILE" in run("deploy", "my-network.yaml").output
+def test_a_second_preset_is_refused() -> None:
+    assert "extra argument" in run("deploy", "one.yaml", "--preset", "two.yaml").output
 
 
 def test_hidden_commands_are_not_listed() -> None:

@@ -120,7 +120,7 @@ def test_settings_of_a_network_follow_from_its_preset() -> None:
     assert "setting is in StatefulSet node" in derive(message).remedy
     of_network = derive(message, network="net")
     assert "Remove option --publish-service" in of_network.remedy and "preset" in of_network.remedy
-    assert "bevel-tui plan --diff --preset net.from-cluster.yaml" in (of_network.command or "")
+    assert "bevel-tui plan net --diff" in (of_network.command or "")
     general = compose_advice("Set fsGroup in <<chart-values>>.")
     assert derive("x", code="DATA-OWNER", remedy=general, network="net").remedy.startswith(
         f"{general} These settings come from `pods`"

@@ -338,4 +338,4 @@ def test_an_open_organization_is_one_warning_without_a_cause() -> None:
     down = load("api-down/must").clusters
     (finding,) = [each for each in diagnose(Snapshot(NOW, down, (network,), checks)).roots if each.code == "EXPOSED"]
     assert (finding.severity, len(finding.evidence)) == ("warning", 2)
-    assert (finding.command or "").endswith("bevel-tui close --preset net.from-cluster.yaml")
+    assert (finding.command or "").endswith("bevel-tui close net")

@@ -136,22 +136,12 @@ def test_commands_name_the_kubeconfig_that_was_given() -> None:
 
     file = "--kubeconfig '/my files/config'"
     gone, changed = said("helm-gone").command or "", said("gw-route").command or ""
-    assert gone.startswith(f"kubectl {file} --context east ") and gone.endswith(
-        f"bevel-tui deploy --preset net.from-cluster.yaml {file}"
-    )
+    assert gone == f"bevel-tui deploy net {file}"
     assert changed.count(f"helm {file} --kube-context ") == 2
 
 
-def test_commands_with_a_stored_preset_name_the_contexts_of_this_machine() -> None:
-    snapshot = from_tree(read(FIXTURES / "helm-gone" / "must.yaml")["snapshot"])
-    networks = tuple(dataclasses.replace(one, other_contexts=("east=prod e",)) for one in snapshot.networks)
-    command = diagnose(dataclasses.replace(snapshot, networks=networks)).findings[0].command or ""
-    assert command.endswith("bevel-tui deploy --preset net.from-cluster.yaml --context 'east=prod e'")
-
-
 def test_commands_name_the_kubeconfig_of_their_cluster() -> None:
-    snapshot = from_tree(read(FIXTURES / "helm-gone" / "must.yaml")["snapshot"])
+    snapshot = from_tree(read(FIXTURES / "gw-route" / "must.yaml")["snapshot"])
     clusters = tuple(dataclasses.replace(one, context="default", kubeconfig="/east.yaml") for one in snapshot.clusters)
     command = diagnose(dataclasses.replace(snapshot, clusters=clusters), kubeconfig="/all").findings[0].command or ""
-    assert command.startswith("kubectl --kubeconfig /east.yaml --context default ")
-    assert command.endswith("bevel-tui deploy --preset net.from-cluster.yaml --kubeconfig /all")
+    assert command.startswith("helm --kubeconfig /east.yaml --kube-context default ")

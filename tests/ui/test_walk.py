@@ -199,7 +199,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             await ann.presses("E")
             await ann.sees("Nothing would change")
             await ann.steps("escape", "C")
-            await ann.sees("bevel-tui close --preset")
+            await ann.sees("bevel-tui close ")
             await ann.presses("c")
             assert (await ann.waits_for_run(1)).deployment.options.close
 

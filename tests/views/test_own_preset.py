@@ -1,6 +1,7 @@
-"""Commands that fetch a copy of the preset use the user's own file where there is one."""
+"""Commands name their network, and the user's file only where that name is not enough."""
 
 import shutil
+from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -9,20 +10,15 @@ from bevel_tui.views.own_preset import shorten_command, use_own_preset
 from tests.ui.dashboard.recorded import healthy
 
 
-def test_the_copy_is_replaced_by_the_users_file():
-    command = bevel_tui_command("supplychain", "deploy ")
-    assert "get configmap" in command
-    assert use_own_preset(command, "--preset my.yaml") == "bevel-tui deploy --preset my.yaml"
-    assert use_own_preset(command, "") == command
-
-
-def test_other_commands_stay():
-    command = "kubectl --context east -n x get configmap y -o yaml && kubectl get pods"
-    assert use_own_preset(command, "--preset my.yaml") == command
+def test_file_is_named_only_if_the_name_finds_nothing():
+    command = bevel_tui_command("besu-two-clusters", "plan --diff")
+    clusters = tuple(replace(cluster, kubeconfig="/own.yaml") for cluster in healthy().clusters)
+    with_own_kubeconfigs = replace(healthy(), clusters=clusters)
+    assert use_own_preset(command, with_own_kubeconfigs, "") == "bevel-tui plan besu-two-clusters --diff"
+    assert use_own_preset(command, with_own_kubeconfigs, "--preset my.yaml") == "bevel-tui plan --preset my.yaml --diff"
 
 
 def test_dialogs_show_one_short_command():
-    assert shorten_command(bevel_tui_command("supplychain", "deploy ")) == "bevel-tui deploy --preset FILE"
     assert shorten_command("helm rollback a 2 --force-conflicts || helm rollback a 2") == (
         "helm rollback a 2 --force-conflicts"
     )
@@ -45,6 +41,6 @@ def test_without_helm_a_deployment_restores_changed_objects(monkeypatch):
     monkeypatch.setattr(shutil, "which", lambda _: "/usr/bin/helm")
     assert adapt_findings(diagnosis, healthy()) == diagnosis
     monkeypatch.setattr(shutil, "which", lambda _: None)
-    adapted = adapt_findings(diagnosis, healthy(), preset_option="--preset my.yaml")
-    assert adapted.findings[0].command == "bevel-tui deploy --preset my.yaml"
+    adapted = adapt_findings(diagnosis, healthy())
+    assert adapted.findings[0].command == "bevel-tui deploy besu-two-clusters"
     assert adapted.findings[0].remedy.startswith("Deploy again to restore")

@@ -208,7 +208,7 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
 
 
 @needs_tools
-async def test_retry_command_reads_the_preset_from_the_cluster(ground: Ground, tmp_path: Path) -> None:
+async def test_retry_command_names_the_deployed_network(ground: Ground) -> None:
     network = api.load("besu-one-cluster")
     network = network.model_copy(
         update={"clusters": tuple(c.model_copy(update={"context": "east"}) for c in network.clusters)}
@@ -222,7 +222,4 @@ async def test_retry_command_reads_the_preset_from_the_cluster(ground: Ground, t
     host = Subject(cluster.cluster, "Host", None, "anything")
     (action,) = api.actions(snapshot, host, kubeconfig=ground.kubeconfig)
     assert action.kind == "rerun-checks"
-    fetch, _, ours = action.command.partition(" && ")
-    await typed(fetch, tmp_path)
-    assert api.load(str(tmp_path / f"{network.name}.from-cluster.yaml")) == network
-    assert ours == f"bevel-tui check --preset {network.name}.from-cluster.yaml --kubeconfig {ground.kubeconfig}"
+    assert action.command == f"bevel-tui check {network.name} --kubeconfig {ground.kubeconfig}"

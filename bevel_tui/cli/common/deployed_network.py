@@ -1,31 +1,83 @@
-"""The network of commands that get no preset."""
+"""The network of a command that gets no preset file: the one of a name, or the only one in the clusters."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import asyncio
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
 
-import click
-
-from bevel_tui import api
-from bevel_tui.api.inventory import parse_deployed
-from bevel_tui.cli.common import options
+from bevel_tui.clusters.state.find_networks import FoundNetwork, describe_no_network, find_networks
+from bevel_tui.network.context_option import use_contexts
+from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.shell import quoted
 
-if TYPE_CHECKING:
-    from bevel_tui.network.model import Network
+#: the first part of ``--context CLUSTER=CONTEXT``
+_CLUSTER = re.compile(r"^[a-z0-9-]+=")
 
 
-async def find_deployed_network(own: tuple[str, ...], kubeconfig: str | None) -> Network:
-    """The only network in the contexts of --context, or of the kubeconfig. `own`: the values of --as. Raises BevelError."""
-    if own or options.named_namespaces():
-        raise click.UsageError("--as and --namespace need --preset.")
-    snapshot = await api.snapshot((), options.named_contexts(), kubeconfig=kubeconfig)
-    networks = [network for network in snapshot.networks if network.document]
-    if len(networks) != 1:
-        names = ", ".join(network.name for network in networks)
+@dataclass(frozen=True, slots=True)
+class DeployedNetwork:
+    """A network with its last preset. `unread` are the contexts that may have another network of this name."""
+
+    network: Network
+    found: FoundNetwork
+    unread: tuple[str, ...]
+
+
+class NoNetworkError(BevelError):
+    """No context that can be read has the network."""
+
+
+def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -> DeployedNetwork:
+    """Find the network of this name, or the only one. `contexts`: the values of --context. Raises BevelError."""
+    try:
+        search = asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
+    except BevelError as error:
+        raise NoNetworkError(error.code, error.message, details=error.details, remedy=error.remedy) from None
+    networks = search.networks
+    if not networks:
+        error = describe_no_network(search, name)
+        raise NoNetworkError(error.code, error.message, details=error.details, remedy=error.remedy)
+    if len(networks) > 1:
+        has_one_name = len({network.name for network in networks}) == 1
         raise BevelError(
             Code.USAGE,
-            f"There are {len(networks)} networks: {names}." if networks else "No network was found in your contexts.",
-            remedy="Choose a network with --preset FILE, or with --context if the cluster has only one network.",
+            f"There are {len(networks)} networks: {', '.join(network.name for network in networks)}.",
+            details=tuple(f"{each.name} ({each.state}) in context {', '.join(each.contexts)}" for each in networks),
+            remedy=f"Add the context of one, such as: --context {quoted(networks[0].contexts[0])}"
+            if has_one_name
+            else f"Name one of them, such as: --preset {networks[0].name}",
         )
-    return parse_deployed(networks[0])
+    network = use_contexts(networks[0].parse(), [context for context in contexts if _CLUSTER.match(context)])
+    return DeployedNetwork(network, networks[0], tuple(search.failures))
+
+
+def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
+    """Check that the records say enough to change the network. `has_operator`: --as or -n is given. Raises BevelError."""
+    from bevel_tui.deploy.read_running_network import has_releases
+    from bevel_tui.network.history import of_data
+
+    network, found = deployed.network, deployed.found
+    if not has_operator and found.has_several_operators():
+        raise BevelError(
+            Code.USAGE,
+            f"The clusters of network {network.name} were deployed for different organizations.",
+            remedy="Name yours with --as ORG.",
+        )
+    if found.state != "unrecorded":
+        return
+    lacking = of_data(found.founding).joined.keys() - {organization.name for organization in network.organizations}
+    if lacking or asyncio.run(has_releases(network, kubeconfig)):
+        raise BevelError(
+            Code.USAGE,
+            f"The clusters store only the first preset of network {network.name}, which may differ from the last one.",
+            details=tuple(f"it lacks organization {name}" for name in sorted(lacking)),
+            remedy=f"Specify your preset file. To begin one with the first preset: {write_show_command(found)} > FILE",
+        )
+
+
+def write_show_command(found: FoundNetwork) -> str:
+    """Return the command that prints a network's preset."""
+    return f"bevel-tui presets show {found.name} --context {quoted(found.contexts[0])}"

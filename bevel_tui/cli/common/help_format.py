@@ -58,19 +58,32 @@ class ForgivingCommand(GroupedCommand):
 class Command(GroupedCommand):
     """A command. Raises BevelError if it needs settings from an invalid file; `--help` still works."""
 
+    def _takes_network(self) -> bool:
+        """Whether the command has the options for a network, and no argument of its own."""
+        has_argument = any(isinstance(parameter, click.Argument) for parameter in self.params)
+        return not has_argument and any(parameter.name == "own" for parameter in self.params)
+
+    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
+        """The parts of the usage line."""
+        return [*super().collect_usage_pieces(ctx), *(["[FILE|NETWORK]"] if self._takes_network() else [])]
+
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Parse the arguments. A preset without `--preset` gets a helpful error."""
-        try:
+        """Parse the arguments. The only argument of a command for a network is its preset file, or its name."""
+        if not self._takes_network():
             return super().parse_args(ctx, args)
-        except click.UsageError as error:
-            if "extra argument" not in error.message or all(parameter.name != "preset" for parameter in self.params):
-                raise
-            message = f"{error.message.rstrip('.')}. To specify a preset, use --preset FILE."
-            raise click.UsageError(message, ctx) from None
+        ctx.allow_extra_args = True
+        arguments = super().parse_args(ctx, args)
+        if not ctx.resilient_parsing and len(arguments) > (ctx.params["preset"] is None):
+            raise click.UsageError(f"Got an extra argument ({arguments[-1]}). Specify one file or network.", ctx)
+        return arguments
 
     def invoke(self, ctx: click.Context) -> Any:
-        """Run the command."""
+        """Run the command. A name that it got in the place of a file is looked up first."""
         options.require_valid_settings(ctx)
+        if ctx.args and self._takes_network():
+            ctx.params["preset"] = ctx.args[0]
+        if ctx.params.get("preset") is not None and "own" in ctx.params:
+            options.look_up_network(ctx.params["preset"], prefers_deployed=bool(ctx.args))
         return super().invoke(ctx)
 
 

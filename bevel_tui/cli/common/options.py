@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
+    from bevel_tui.cli.common.deployed_network import DeployedNetwork
     from bevel_tui.network.model import Network
 
 
@@ -77,6 +78,9 @@ def chosen_format() -> str | None:
 
 #: `--context`, `--namespace` and `--domain` are kept here until `load_network` uses them
 _CONTEXTS, _NAMESPACES, _DOMAINS = "contexts", "namespaces", "domains"
+#: the network that was found in the clusters is kept here
+_FOUND = "found"
+_NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
 
 
 def options(*declared: Callable[[Command], Command]) -> Callable[[Command], Command]:
@@ -90,7 +94,7 @@ def options(*declared: Callable[[Command], Command]) -> Callable[[Command], Comm
     return apply
 
 
-def _complete_preset(ctx: click.Context, parameter: click.Parameter, incomplete: str) -> list[CompletionItem]:
+def complete_preset(ctx: click.Context, parameter: click.Parameter, incomplete: str) -> list[CompletionItem]:
     """Completions for a shell: shipped presets that match, else files."""
     from bevel_tui.network import shipped
 
@@ -99,7 +103,10 @@ def _complete_preset(ctx: click.Context, parameter: click.Parameter, incomplete:
 
 
 only_preset = click.option(
-    "--preset", metavar="FILE", shell_complete=_complete_preset, help="Preset file, or the name of a shipped preset."
+    "--preset",
+    metavar="FILE",
+    shell_complete=complete_preset,
+    help="Preset file, or the name of a shipped preset or of a deployed network.",
 )
 preset = options(
     only_preset,
@@ -222,20 +229,77 @@ deployment = options(
 )
 
 
+def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None:
+    """Find the deployed network of this name (None: the only one) for `load_network`. Call it outside an event loop.
+
+    The name of a file or of a shipped preset is left to `load_network`, unless `prefers_deployed` and a network has that name.
+    Raises BevelError.
+    """
+    ctx = click.get_current_context()
+    if ctx.params.get("sandbox") or (name is not None and not _NAME.fullmatch(name)):
+        return
+    from bevel_tui.network import shipped
+
+    is_preset = name is not None and (Path(name).is_file() or name in shipped.names())
+    if is_preset and (not prefers_deployed or _read_named(_DOMAINS)):
+        return
+    from bevel_tui.cli.common import deployed_network
+
+    kubeconfig = ctx.params.get("kubeconfig")
+    try:
+        deployed = deployed_network.find_deployed_network(name, named_contexts(), kubeconfig)
+    except deployed_network.NoNetworkError as error:
+        if name is None or (prefers_deployed and not is_preset and error.code == Code.CLUSTER_UNREACHABLE):
+            raise
+        return  # `load_network` reports a preset that does not exist
+    if _read_named(_DOMAINS):
+        raise click.UsageError("--domain needs a preset file.")
+    ctx.meta[_FOUND] = deployed
+    if "yes" in ctx.params:  # the command changes clusters
+        has_operator = bool(ctx.params.get("own") or named_namespaces())
+        deployed_network.refuse_uncertain_network(deployed, kubeconfig, has_operator=has_operator)
+        state = "running" if deployed.found.state == "running" else "stopped"
+        _write_note(f"Found the {state} network {deployed.found.name} in context {', '.join(deployed.found.contexts)}.")
+    if deployed.found.state == "unrecorded":
+        _write_note("The clusters store only its first preset. If you have changed that since, specify your file.")
+
+
+def get_found_network() -> DeployedNetwork | None:
+    """The result of `look_up_network`. None if the command has a preset."""
+    found: DeployedNetwork | None = click.get_current_context().meta.get(_FOUND)
+    return found
+
+
+def require_preset(preset: str | None) -> str:
+    """The preset or, without one, the name of the only network in the clusters. Raises BevelError and click.UsageError."""
+    if preset is not None:
+        return preset
+    look_up_network(None)
+    deployed = get_found_network()
+    if deployed is None:
+        raise click.UsageError("--preset is missing: specify a file or a shipped preset.")
+    return deployed.network.name
+
+
 def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True) -> Network:
-    """The Network of the current command: its preset with `--as`, `-n`, `--context` and `--domain` applied.
+    """The Network of the current command: its preset, or that of the network that was found, with `--as`, `-n`, `--context` and
+    `--domain` applied.
 
     With `decide`, domains `auto` and example domains are replaced by those that a deployment has decided. For this, clusters
     are read. Commands that plan or deploy do it themselves. Raises BevelError.
     """
     from bevel_tui import api
+    from bevel_tui.network.ownership import organizations_in, seen_by
     from bevel_tui.network.recorded_domains import has_example_domains
     from bevel_tui.output.text_stream import Paper
     from bevel_tui.records.shell import quoted
 
     kubeconfig = click.get_current_context().params.get("kubeconfig")
-    kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
-    Paper.preset_option = f"--preset {quoted(preset)}{repeat_options(own)}{kubeconfig_option}"
+    tail = repeat_options(own) + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
+    if (deployed := get_found_network()) is not None:
+        Paper.preset_option = f"{deployed.network.name}{tail}"
+        return seen_by(deployed.network, (*own, *organizations_in(deployed.network, named_namespaces())))
+    Paper.preset_option = f"--preset {quoted(preset)}{tail}"
     network = api.load(preset, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
     if not (decide and (network.has_undecided_domains or has_example_domains(network))):
         return network
@@ -244,6 +308,37 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True) -
     from bevel_tui.api.running_network import decided_network
 
     return asyncio.run(decided_network(network, kubeconfig))
+
+
+def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool = True) -> Network:
+    """The Network of a command that does not deploy: as its clusters store it, if they do. A preset then only says which
+    network is meant, and how to reach it. Otherwise as `load_network`. Raises BevelError."""
+    preset = require_preset(preset)
+    network = load_network(preset, own, decide=False)
+    if get_found_network() is not None:
+        return network
+    import asyncio
+
+    from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.api.running_network import decided_network
+    from bevel_tui.network.context_option import list_edits
+    from bevel_tui.network.recorded_domains import has_example_domains
+
+    kubeconfig = click.get_current_context().params.get("kubeconfig")
+    deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
+    if deployed is not None and list_edits(network, deployed):
+        _write_note(f"{preset} differs from what is deployed, and this command uses what is deployed.")
+        _write_note("To see the difference: bevel-tui plan --preset FILE --diff")
+    network = deployed or network
+    if decide and (network.has_undecided_domains or (deployed is None and has_example_domains(network))):
+        return asyncio.run(decided_network(network, kubeconfig))
+    return network
+
+
+def _write_note(text: str) -> None:
+    from bevel_tui.output.text_stream import Paper
+
+    Paper(sys.stderr).line(f"note: {text}")
 
 
 def repeat_options(own: Iterable[str] = ()) -> str:
@@ -272,13 +367,6 @@ def named_namespaces() -> tuple[str, ...]:
 def _read_named(key: str) -> tuple[str, ...]:
     values: tuple[str, ...] = tuple(click.get_current_context().meta.get(key, ()))
     return values
-
-
-def require_preset(preset: str | None) -> str:
-    """The preset, for commands that need one. Raises click.UsageError."""
-    if preset is None:
-        raise click.UsageError("--preset is missing: specify a file or a shipped preset.")
-    return preset
 
 
 #: options that the settings file can set (`bevel_tui.settings.Settings`)

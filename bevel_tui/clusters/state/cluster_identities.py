@@ -20,13 +20,13 @@ KEY = "clusters.json"
 #: a cluster that the network has not used
 UNKNOWN = "another cluster"
 #: the object whose uid identifies a cluster
-_SYSTEM = ObjectRef("v1", "Namespace", "kube-system")
+SYSTEM = ObjectRef("v1", "Namespace", "kube-system")
 
 
 async def read_uid(access: Access) -> str:
     """Return the identity of a cluster. Empty if the user may not read it, or the cluster does not respond."""
     try:
-        namespace = await access.client.get(_SYSTEM)
+        namespace = await access.client.get(SYSTEM)
     except ApiError:
         return ""
     return str(get_metadata(namespace or {}).get("uid") or "")

@@ -5,7 +5,11 @@ the fingerprint of each organization. It is derived from content, so a backup of
 Keys, claims and namespaces carry it as an annotation, so that they still tell their ledger when the records are lost.
 
 Not every platform stores a public key beside each private one, so the private keys are hashed. Passwords and short values
-are left out, because they could be guessed from a hash.
+identify nothing, because they could be guessed from a hash.
+
+A *key* is what the ledger knows, or what is needed to read such a key. It is never replaced. A *password* is what a deployment
+generates anew if it is missing, such as a token. A fingerprint has two bytes of each password's hash: they tell a restore that
+the one in a backup was replaced, and are too few to confirm a guess.
 """
 
 from __future__ import annotations
@@ -31,6 +35,7 @@ Fingerprint = Mapping[str, str]
 
 def take_fingerprint(objects: Iterable[Object], steps: Iterable[Step], genesis: Collection[str]) -> Fingerprint:
     """Return the fingerprint of an organization's objects. `steps` are its steps, `genesis` the names of ConfigMaps."""
+    objects, steps = tuple(objects), tuple(steps)
     whole_objects = {f"ConfigMap/{name}" for name in genesis}
     private_entries: set[str] = set()
     for step in steps:
@@ -39,10 +44,34 @@ def take_fingerprint(objects: Iterable[Object], steps: Iterable[Step], genesis: 
         if isinstance(step, ReleaseStep):
             products = (product for product in step.produces if product.keep and not product.within)
             private_entries |= {f"Secret/{product.ref.name}/{key}" for product in products for key in product.private}
-    return {
+    keys = {
         entry: digest
         for entry, digest in _hash_entries(objects).items()
         if entry in private_entries or entry.rpartition("/")[0] in whole_objects
+    }
+    names = list_password_secrets(steps) if keys else ()
+    for obj in objects:
+        if obj["kind"] == "Secret" and get_name(obj) in names:
+            keys |= _hash_passwords(obj)
+    return keys
+
+
+def list_password_secrets(steps: Iterable[Step]) -> set[str]:
+    """Return the names of the Secrets that hold passwords and no keys."""
+    return {step.name for step in steps if isinstance(step, PasswordsStep) and not step.protects_keys}
+
+
+def is_replaced(recorded: Fingerprint, obj: Object) -> bool:
+    """Whether an object is a Secret with a password that has been replaced since."""
+    hashes = _hash_passwords(obj) if obj["kind"] == "Secret" else {}
+    return any(recorded.get(entry, digest) != digest for entry, digest in hashes.items())
+
+
+def _hash_passwords(secret: Object) -> dict[str, str]:
+    return {
+        f"Password/{get_name(secret)}/{key}": hashlib.sha256(text.encode()).hexdigest()[:4]
+        for key, text in (secret.get("data") or {}).items()
+        if not key.endswith(".crt")  # a renewed certificate keeps its key
     }
 
 

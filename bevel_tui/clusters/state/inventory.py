@@ -1,7 +1,7 @@
 """Inventory of a network in each cluster: a ConfigMap in namespace ``bevel-tui``.
 
-It holds the applied Network, in which secrets are references. With it, a network can be removed, adopted or inspected
-without its preset. It is written before any other change, and only if its content differs.
+It holds the applied Network, in which secrets are references. With it, every command works
+without the preset. It is written before any other change, and only if its content differs.
 """
 
 from __future__ import annotations

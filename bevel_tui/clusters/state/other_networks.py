@@ -1,4 +1,4 @@
-"""Detection of other networks in the clusters of a run, and of their plans, by their inventories."""
+"""Detection of other networks in the clusters of a run, and of their plans, by their records."""
 
 from __future__ import annotations
 
@@ -8,13 +8,12 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import PlanLike
-from bevel_tui.clusters.labels import HOME, NETWORK
+from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.clusters.state import cluster_identities, recorded_state
 from bevel_tui.clusters.state.shared_gateways import EDGE, Neighbour, OtherNetworks
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.history import Past, of_data
-from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import get_annotations
@@ -28,7 +27,10 @@ Planner = Callable[[Network, Past | None], PlanLike]
 async def find_other_networks(network: str, clusters: Mapping[str, Access], planner: Planner) -> OtherNetworks:
     """Return the other networks in these clusters. Raises BevelError if a cluster does not respond."""
     found = await gather_all(_find_neighbours(network, access, planner) for access in clusters.values())
-    neighbours = dict(zip(clusters, found, strict=True))
+    neighbours, stopped = {}, {}
+    for cluster, networks in zip(clusters, found, strict=True):
+        neighbours[cluster] = tuple(each for each in networks if not each.is_stopped)
+        stopped[cluster] = tuple(each for each in networks if each.is_stopped)
     owners: dict[tuple[str, str, str], str] = {}
     for cluster, cluster_neighbours in neighbours.items():
         spaces = {
@@ -54,6 +56,7 @@ async def find_other_networks(network: str, clusters: Mapping[str, Access], plan
             for cluster, class_owners in zip(clusters, classes, strict=True)
             for name, owner in class_owners.items()
         },
+        {name: networks for name, networks in stopped.items() if networks},
     )
 
 
@@ -75,29 +78,28 @@ async def _storage_classes(access: Access) -> dict[str, tuple[str, str] | None]:
 
 async def _find_neighbours(network: str, access: Access, planner: Planner) -> tuple[Neighbour, ...]:
     try:
-        objects = await access.client.list("v1", "ConfigMap", HOME, labels=NETWORK)
-        inventories = {
-            obj["metadata"]["labels"][NETWORK]: obj.get("data") or {}
-            for obj in objects
-            if inventory.NETWORK_KEY in (obj.get("data") or {}) and obj["metadata"]["labels"][NETWORK] != network
-        }
-        memories = {name: await access.client.get(recorded_state.ref(name)) for name in inventories}
+        histories = recorded_state.group_records(await access.client.list("v1", "ConfigMap", HOME))
     except ApiError as error:
         raise cluster_error(access.client, error) from None
+    histories.pop(network, None)
+    uid = await cluster_identities.read_uid(access) if any(not each.inventory for each in histories.values()) else ""
     return tuple(
-        _plan_neighbour(name, data, (memories[name] or {}).get("data"), access.name, planner)
-        for name, data in sorted(inventories.items())
+        _plan_neighbour(name, history, history.name_cluster(uid), planner) for name, history in histories.items()
     )
 
 
-def _plan_neighbour(
-    name: str, data: Mapping[str, str], remembered: Mapping[str, str] | None, cluster: str, planner: Planner
-) -> Neighbour:
-    """Return another network with its steps in this cluster. A network of a newer version may be unreadable."""
+def _plan_neighbour(name: str, history: recorded_state.StoredHistory, cluster: str, planner: Planner) -> Neighbour:
+    """Return another network with its steps in the cluster that it calls `cluster`; with all its steps if that is unknown.
+
+    A network of a newer version may be unreadable.
+    """
+    is_stopped = not history.inventory
     try:
-        other_network = parse_stored(data[inventory.NETWORK_KEY], source=f"the inventory of {name}")
-        plan = planner(other_network, of_data(remembered, other_network) if remembered else None)
+        other_network = recorded_state.recall_network(name, [history])
+        past = of_data(history.founding, other_network) if history.founding else None
+        plan = planner(other_network, past)
     except (BevelError, ValueError, KeyError, TypeError, AttributeError):
-        return Neighbour(name, readable=False)
-    cluster_name = data.get("cluster") or cluster
-    return Neighbour(name, tuple(step for step in plan.steps if step.cluster == cluster_name))
+        return Neighbour(name, readable=False, is_stopped=is_stopped)
+    steps = tuple(step for step in plan.steps if cluster in {"", step.cluster})
+    ports = frozenset(port for node, port in past.ports.items() if cluster in {"", node[0]}) if past else frozenset()
+    return Neighbour(name, steps, is_stopped=is_stopped, recorded_ports=ports)

@@ -3,13 +3,16 @@
 The state is in the ConfigMap ``bevel-tui-<network>.founding`` beside the inventory. Unlike the inventory, it stays when
 the network is removed without its data, because the remaining volumes, keys and genesis need it. It is only used while
 a genesis exists. Before that, every part of the preset can still change.
+
+A network that was removed with its data kept is stopped. Its last inventory moves into this record, so that later decisions
+are those of the running network. The next deployment writes the record anew, without that part.
 """
 
 from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -18,7 +21,7 @@ from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME, MANAGED_BY, PART_OF, RESTORED, US, object_name
+from bevel_tui.clusters.labels import HOME, MANAGED_BY, NETWORK, PART_OF, RESTORED, US, object_name
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import cluster_identities, fingerprints, interrupted_checks, inventory, received_bundles
@@ -33,11 +36,13 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network_record import CREATED, founding_name
-from bevel_tui.records.objects import get_labels, get_mutable, get_name
+from bevel_tui.records.objects import Object, get_labels, get_mutable, get_name
 from bevel_tui.records.steps import ObjectRef
 
 #: key in an inventory while releases are removed that its Network no longer contains; the value is the previous Network
 LEAVING_KEY = "leaving.yaml"
+#: prefix of the entries of a stopped network's last inventory in its founding record
+_STOPPED = "stopped."
 
 
 def ref(network: str) -> ObjectRef:
@@ -58,6 +63,32 @@ class StoredHistory:
     inventory_backup: str = ""
     founding_backup: str = ""
 
+    @property
+    def kept_inventory(self) -> Mapping[str, str]:
+        """The inventory that `destroy` has kept in the founding record. Empty unless the network is stopped."""
+        return {key.removeprefix(_STOPPED): text for key, text in self.founding.items() if key.startswith(_STOPPED)}
+
+    @property
+    def last_inventory(self) -> Mapping[str, str]:
+        """The inventory of the running or stopped network."""
+        return self.inventory or self.kept_inventory
+
+    def name_cluster(self, uid: str) -> str:
+        """Return the network's name for the cluster with these records and this identity. Empty if they do not tell."""
+        names = {known: name for name, known in cluster_identities.recorded_uids([self.founding]).items()}
+        return self.last_inventory.get("cluster") or names.get(uid, "")
+
+
+def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
+    """Return the records among the ConfigMaps of bevel-tui's namespace in one cluster, by network."""
+    by_name = {get_name(config_map): config_map for config_map in config_maps}
+    names = {labels.get(NETWORK) or labels.get(PART_OF) for labels in map(get_labels, by_name.values())}
+    histories = {
+        name: _make_history(by_name.get(inventory.ref(name).name), by_name.get(founding_name(name)))
+        for name in sorted(filter(None, names))
+    }
+    return {name: each for name, each in histories.items() if inventory.NETWORK_KEY in each.inventory or each.founding}
+
 
 async def read(network: str, clusters: Mapping[str, Access]) -> dict[str, StoredHistory]:
     """Return the stored data of a network by cluster. Raises BevelError if a cluster does not respond."""
@@ -74,8 +105,7 @@ async def recall_past(
     BevelError if a cluster does not respond or has unreadable data.
     """
     memories = _select_latest((history.founding, history.founding_backup) for history in stored.values())
-    inventories = _select_latest((history.inventory, history.inventory_backup) for history in stored.values())
-    applied = _find_applied_network(network.name, inventories)
+    applied = _find_applied_network(network.name, stored.values())
     if memories:
         try:
             # All clusters get the same data before any change. After an interruption, some have an older version. The
@@ -99,6 +129,38 @@ async def recall_past(
     return past if await has_genesis(past.founding, clusters) else None
 
 
+def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
+    """Return the preset that was last deployed. Raises BevelError for unreadable records.
+
+    If only founding records are left, it is the first preset, with the organizations that joined later in its clusters.
+    """
+    if text := select_inventory(histories).get(inventory.NETWORK_KEY):
+        return parse_stored(text, source=f"the inventory of {name}")
+    try:
+        past = of_data(_select_latest((history.founding, history.founding_backup) for history in histories)[0])
+    except (ValueError, LookupError, TypeError, AttributeError, BevelError) as error:
+        raise _unreadable_error(name, error) from None
+    return _with_joined(past, past.founding).applied
+
+
+def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
+    """Return the inventory that counts among those of a network's clusters, or an empty mapping.
+
+    Those of a running network come first, then those that `destroy` has kept, then those of backups. After an interruption they
+    differ: one that still names the removed parts comes first, then the most frequent one.
+    """
+    records = [(history.inventory, history.inventory_backup) for history in histories]
+    if not any(data and not backup for data, backup in records):
+        records += [(history.kept_inventory, history.founding_backup) for history in histories]
+    inventories = [data for data in _select_latest(records) if data.get(inventory.NETWORK_KEY)]
+    texts = [data[inventory.NETWORK_KEY] for data in inventories]
+
+    def rank(data: Mapping[str, str]) -> tuple[bool, int, str]:
+        return LEAVING_KEY not in data, -texts.count(data[inventory.NETWORK_KEY]), data[inventory.NETWORK_KEY]
+
+    return min(inventories, key=rank, default={})
+
+
 def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, fingerprints.Fingerprint]:
     """Return the recorded fingerprint of each organization. `stored` is the result of `read`.
 
@@ -120,11 +182,10 @@ def recall_uids(stored: Mapping[str, StoredHistory]) -> dict[str, str]:
 async def read_other_pasts(client: Cluster, network: str) -> list[Past]:
     """Return the other networks that have a founding record in a cluster, also after `destroy`. Raises ApiError."""
     pasts = []
-    for record in await client.list("v1", "ConfigMap", HOME, labels=f"{MANAGED_BY}={US}"):
-        name = get_labels(record).get(PART_OF, network)
-        if name != network and get_name(record) == founding_name(name):
+    for name, history in group_records(await client.list("v1", "ConfigMap", HOME)).items():
+        if name != network and history.founding:
             with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):  # of a newer version
-                pasts.append(of_data(record.get("data") or {}))
+                pasts.append(of_data(history.founding, _find_applied_network(name, [history])))
     return pasts
 
 
@@ -141,8 +202,8 @@ def _select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Map
 
 
 def _with_joined(past: Past, network: Network) -> Past:
-    """Return the past with the organizations that joined later. Without an inventory, only the record of each of them
-    is left, and the preset has their clusters."""
+    """Return the past with the organizations that joined later, if the last inventory is lost or version 0.3 or earlier has
+    deleted it. Only the record of each of them is left, and the preset has their clusters."""
     present = {organization.name for organization in past.applied.organizations}
     places = {cluster.name for cluster in past.applied.clusters}
     added = {cluster.name: cluster for cluster in network.clusters if cluster.name not in places}
@@ -181,8 +242,7 @@ def resolve_recorded(network: Network, past: Past | None, stored: Mapping[str, S
     """
     if past is not None:
         return resolve_defaults(network, past.deployed, past.founding)
-    inventories = _select_latest((history.inventory, history.inventory_backup) for history in stored.values())
-    return resolve_defaults(network, _find_applied_network(network.name, inventories))
+    return resolve_defaults(network, _find_applied_network(network.name, stored.values()))
 
 
 async def presume_exposure(past: Past, clusters: Mapping[str, Access]) -> Past:
@@ -315,23 +375,18 @@ async def read_past(network: Network, options: RunOptions, open_cluster: Connect
         await close_connections(clusters.values())
 
 
-def _find_applied_network(name: str, inventories: Iterable[Mapping[str, str]]) -> Network | None:
+def _find_applied_network(name: str, histories: Collection[StoredHistory]) -> Network | None:
     """Return the last applied Network.
 
     After an interrupted removal, this is the one that still contains the removed parts.
     """
-    texts = [
-        inventory_data.get(LEAVING_KEY) or inventory_data.get(inventory.NETWORK_KEY, "")
-        for inventory_data in inventories
-    ]
-    leaving = [inventory_data[LEAVING_KEY] for inventory_data in inventories if LEAVING_KEY in inventory_data]
-    for text in [*leaving, *sorted(texts, key=lambda candidate: (-texts.count(candidate), candidate))]:
-        if text:
-            try:
-                return parse_stored(text, source=f"the inventory of {name}")
-            except BevelError as error:
-                raise _unreadable_error(name, error) from None
-    return None
+    data = select_inventory(histories)
+    if not data:
+        return None
+    try:
+        return parse_stored(data.get(LEAVING_KEY) or data[inventory.NETWORK_KEY], source=f"the inventory of {name}")
+    except BevelError as error:
+        raise _unreadable_error(name, error) from None
 
 
 def _unreadable_error(name: str, error: Exception) -> BevelError:
@@ -347,10 +402,17 @@ def _unreadable_error(name: str, error: Exception) -> BevelError:
 
 async def _read_history(access: Access, network: str) -> StoredHistory:
     try:
-        applied = await access.client.get(inventory.ref(network))
-        founding = await access.client.get(ref(network))
+        return await read_history(access.client, network)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
+
+
+async def read_history(client: Cluster, network: str) -> StoredHistory:
+    """Return the stored data of a network in one cluster. Raises ApiError."""
+    return _make_history(await client.get(inventory.ref(network)), await client.get(ref(network)))
+
+
+def _make_history(applied: Object | None, founding: Object | None) -> StoredHistory:
     return StoredHistory(
         (applied or {}).get("data") or {},
         (founding or {}).get("data") or {},
@@ -426,6 +488,17 @@ async def write_config_map(client: Cluster, wanted: dict[str, Any]) -> bool:
     config_map["metadata"].pop("managedFields", None)
     await client.replace(config_map)
     return True
+
+
+async def keep_inventory(access: Access, network: str, data: Mapping[str, str]) -> None:
+    """Store the data of the last inventory in the founding record, if there is one. Raises ApiError."""
+    record = await access.client.get(ref(network))
+    if record is None or not data:
+        return
+    facts = {key: text for key, text in record["data"].items() if not key.startswith(_STOPPED)}
+    record["data"] = facts | {_STOPPED + key: text for key, text in {**data, "cluster": access.name}.items()}
+    record["metadata"].pop("managedFields", None)
+    await access.client.replace(record)
 
 
 async def forget(client: Cluster, network: str) -> bool:

@@ -28,6 +28,9 @@ class Neighbour:
     network: str
     steps: tuple[Step, ...] = ()
     readable: bool = True
+    is_stopped: bool = False
+    #: ports in the founding record, which also has those of nodes that `steps` may lack
+    recorded_ports: frozenset[int] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +44,8 @@ class OtherNetworks:
     owners: Mapping[tuple[str, str, str], str] = field(default_factory=dict)
     #: the release that owns each StorageClass, as (namespace, name), by (cluster, class); None: no release owns it
     storage_classes: Mapping[tuple[str, str], tuple[str, str] | None] = field(default_factory=dict)
+    #: networks that were removed with their data kept. They need no gateway, but their ledgers contain their ports
+    stopped: Mapping[str, tuple[Neighbour, ...]] = field(default_factory=dict)
 
     def used_by(self, step: Step) -> str | None:
         """Return another network that needs the objects of this step, or None."""
@@ -68,18 +73,13 @@ class OtherNetworks:
         return replace(self, storage_classes=stay)
 
     def taken(self) -> dict[str, set[int]]:
-        """Return the ports that other networks use at the gateways, by cluster."""
-        return {
-            cluster: {
-                port
-                for neighbour in neighbours
-                for step in neighbour.steps
-                if isinstance(step, AddressStep)
-                for port in step.ports
-            }
-            - {80, 443}
-            for cluster, neighbours in self.neighbours.items()
-        }
+        """Return the ports that other networks use or keep at the gateways, by cluster."""
+        ports: dict[str, set[int]] = {}
+        for cluster, neighbours in (*self.neighbours.items(), *self.stopped.items()):
+            for neighbour in neighbours:
+                planned = {port for step in neighbour.steps if isinstance(step, AddressStep) for port in step.ports}
+                ports.setdefault(cluster, set()).update((planned | neighbour.recorded_ports) - {80, 443})
+        return ports
 
 
 def _depends_on(other_step: Step, step: Step) -> bool:
@@ -193,6 +193,28 @@ def refuse_shared_domains(steps: Iterable[Step], shared: OtherNetworks) -> None:
             "Another network already uses this domain with a different gateway. Nothing was changed.",
             details=tuple(problems),
             remedy="Use a different domain for this network (clusters[].domain), or use the same gateway.",
+        )
+
+
+def refuse_taken_ports(steps: Iterable[Step], ports: Mapping[tuple[str, str, str], int], shared: OtherNetworks) -> None:
+    """Check that no running network has got the `ports` of a stopped one at its gateway, as version 0.3 allowed.
+
+    Raises BevelError(GATEWAY_SHARED).
+    """
+    gateways = {step.cluster: step.service for step in steps if isinstance(step, AddressStep)}
+    problems = [
+        f"cluster {cluster}: port {port} of {namespace}/{release} is routed to network {neighbour.network}"
+        for (cluster, namespace, release), port in ports.items()
+        for neighbour in shared.neighbours.get(cluster, ())
+        for step in neighbour.steps
+        if isinstance(step, AddressStep) and step.service == gateways.get(cluster) and port in step.ports
+    ]
+    if problems:
+        raise BevelError(
+            Code.GATEWAY_SHARED,
+            "Another network uses the gateway ports under which this ledger knows its nodes. Nothing was changed.",
+            details=tuple(problems),
+            remedy="Only one of the two networks can run in that cluster. Remove the other one first; its data stays.",
         )
 
 

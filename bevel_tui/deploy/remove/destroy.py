@@ -104,7 +104,9 @@ async def destroy_body(run: Run) -> bool:
         await Removal(run, driver, installed_releases, run.history.permit).carry_out(order, removal_needs(steps))
         if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
             emptied = [name for name in inventories if records_id(name) not in kept_ids]
-            await gather_all(_delete_network_records(run, run.clusters[name]) for name in emptied)
+            stored = await recorded_state.read(run.plan.network_name, run.clusters)
+            last_inventory = recorded_state.select_inventory(stored.values())
+            await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
             await left_after_destroy.report(run, steps, kept_ids)
     return True
 
@@ -226,22 +228,28 @@ async def _has_network_records(access: Access, run: Run) -> bool:
         raise cluster_error(access.client, error) from None
 
 
-async def _delete_network_records(run: Run, access: Access) -> None:
+async def _delete_network_records(run: Run, access: Access, last_inventory: Mapping[str, str]) -> None:
+    name, history = run.plan.network_name, run.history
     try:
-        await delete_records(access, run.plan.network_name, run.history.permit)
+        has_founding = await access.client.get(recorded_state.ref(name)) is not None
+        if not has_founding and history.former_state is not None and not run.options.purge_data:
+            await recorded_state.write_config_map(access.client, recorded_state.document(history.former_state, name))
+        await delete_records(access, name, history.permit, last_inventory)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
 
 
-async def delete_records(access: Access, network: str, permit: Permit) -> None:
+async def delete_records(access: Access, network: str, permit: Permit, last_inventory: Mapping[str, str]) -> None:
     """Delete the inventory. With a permit, also delete the other records, and bevel-tui's namespace if it has none left.
 
-    Raises ApiError.
+    Without a permit, the network is stopped, and its founding record keeps `last_inventory`. Raises ApiError.
     """
     client = access.client
-    await inventory.remove(client, network)
     if not permit.allows("delete", records_id(access.name)):
+        await recorded_state.keep_inventory(access, network, last_inventory)
+        await inventory.remove(client, network)
         return
+    await inventory.remove(client, network)
     with permit.use(records_id(access.name), access.context, HOME):
         await recorded_state.forget(client, network)
         await received_bundles.forget(client, network)

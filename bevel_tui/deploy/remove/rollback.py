@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.state import inventory
+from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.removal_order import removal_needs, removal_order
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.decide import loss_gate
@@ -65,7 +65,8 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
         forwarding.cancel()
         await asyncio.gather(forwarding, return_exceptions=True)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
-        await gather_all(_restore_inventory(ctx, name, data, permit) for name, data in before.items())
+        kept = recorded_state.select_inventory(run.history.config_maps.values())
+        await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())
 
 
 async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None:
@@ -74,11 +75,13 @@ async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None
     cancel.request()
 
 
-async def _restore_inventory(ctx: RunContext, cluster: str, data: Mapping[str, str] | None, permit: Permit) -> None:
-    """Restore the previous inventory, or delete it if there was none."""
+async def _restore_inventory(
+    ctx: RunContext, cluster: str, data: Mapping[str, str] | None, permit: Permit, kept: Mapping[str, str]
+) -> None:
+    """Restore the previous inventory, or delete it if there was none. A network that was stopped gets `kept` back."""
     client, network = ctx.clusters[cluster].client, ctx.plan.network_name
     with contextlib.suppress(ApiError, BevelError):
         if data is not None:
             await inventory.write(client, {**inventory.document(network, "", "", cluster), "data": dict(data)})
             return
-        await delete_records(ctx.clusters[cluster], network, permit)
+        await delete_records(ctx.clusters[cluster], network, permit, kept)

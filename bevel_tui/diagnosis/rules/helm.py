@@ -17,6 +17,7 @@ from bevel_tui.diagnosis.rules.not_yet_created import (
     has_inventory,
     has_releases,
     is_gone,
+    is_stopped,
     lost_organizations,
     with_keys,
 )
@@ -102,8 +103,10 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
         refusals = _list_refusals(snapshot, network)
         yield from (_refusal_finding(snapshot, network, refusal) for refusal in refusals)
         refused = {refusal.facts.get("organization", "") for refusal in refusals}
-        if at_work(snapshot, network.name) or not (
-            has_releases(snapshot, network) or has_inventory(snapshot, network.name)
+        if (
+            is_stopped(snapshot, network)
+            or at_work(snapshot, network.name)
+            or not (has_releases(snapshot, network) or has_inventory(snapshot, network.name))
         ):
             continue
         lost = lost_organizations(snapshot, network) | refused

@@ -6,6 +6,8 @@ may still be created. Without a Lease, this applies only to the results of runni
 
 from __future__ import annotations
 
+from collections.abc import Container
+
 from bevel_tui.diagnosis.finding import Pending
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
@@ -55,22 +57,42 @@ def has_inventory(snapshot: Snapshot, network: str) -> bool:
     return any(cluster.find("ConfigMap", HOME, inventory_name(network)) is not None for cluster in snapshot.clusters)
 
 
+def is_stopped(snapshot: Snapshot, network: NetworkFacts) -> bool:
+    """Whether a network was removed with its data kept: only its founding record is left. Its gateway may have stayed."""
+    record = founding_name(network.name)
+    has_founding = any(cluster.find("ConfigMap", HOME, record) is not None for cluster in snapshot.clusters)
+    if not has_founding or has_inventory(snapshot, network.name) or at_work(snapshot, network.name):
+        return False
+    planned = {(step.cluster, step.namespace, step.release) for step in network.steps if step.organization}
+    return not _has_workloads(snapshot, network, PROGRAMS) and not any(
+        release.network in {None, network.name} and (cluster.cluster, release.namespace, release.name) in planned
+        for cluster in snapshot.clusters
+        for release in cluster.releases
+    )
+
+
 def may_be_deployed(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Whether any part of a network is deployed, or should be. A network that was never deployed, or was removed with
-    `destroy`, does not answer, and this is not a problem. Workloads of an organization count too, because Argo CD
-    installs without Helm's releases."""
-    clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
+    """Whether any part of a network is deployed, or should be. A network that was never deployed, or is stopped, does not
+    answer, and this is not a problem."""
+    if is_stopped(snapshot, network):
+        return False
     return (
         has_releases(snapshot, network)
         or has_inventory(snapshot, network.name)
-        or any(
-            step.organization
-            and step.cluster in clusters
-            and clusters[step.cluster].find(kind, object_namespace or None, object_name) is not None
-            for step in network.steps
-            for kind, object_namespace, object_name in (key.split("/", 2) for key in step.renders)
-            if kind == "Job" or kind in PROGRAMS
-        )
+        or _has_workloads(snapshot, network, {"Job", *PROGRAMS})
+    )
+
+
+def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[str]) -> bool:
+    """Whether workloads of an organization exist. Argo CD installs them without Helm's releases."""
+    clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
+    return any(
+        step.organization
+        and step.cluster in clusters
+        and clusters[step.cluster].find(kind, object_namespace or None, object_name) is not None
+        for step in network.steps
+        for kind, object_namespace, object_name in (key.split("/", 2) for key in step.renders)
+        if kind in kinds
     )
 
 

@@ -87,7 +87,7 @@ def _confirm_action(screen: Screen[None], source: Source, action: Action, retry:
         screen.run_worker(carry_out(), name=action.kind)
 
     text = clean(action.effect)
-    if action.kind != "retry-release" and (command := shorten_command(action.command)):
+    if command := shorten_command(action.command):
         text += "\n\nThe equivalent command:\n  " + clean(command)
     screen.app.push_screen(
         Dialog(clean(action.title), text, (Answer("not", "Not now", "n"), Answer("do", "Do it", "d", danger=True))),

@@ -496,7 +496,9 @@ class DashboardScreen(SourceScreen):
             if answer is not None:
                 await self.run_action(VERBS[int(answer)].action)
 
-        if overview is not None:
+        if overview is not None and self._name_selected_network(overview) in overview.stopped:
+            self.action_manage("offer_resumption")
+        elif overview is not None:
             title = f"Network {clean(self._name_selected_network(overview))}"
             self.app.push_screen(Dialog(title, "These keys also work without this menu.", answers), chosen)
 
@@ -730,6 +732,8 @@ def _no_problems_text(snapshot: Snapshot, overview: Overview) -> str:
             "bevel-tui has not deployed a network to these clusters. To deploy one: bevel-tui deploy --preset FILE.\n\n"
             "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, press n."
         )
+    if overview.stopped == overview.networks:
+        return f"Stopped: {', '.join(overview.stopped)}. The ledger data is kept. Press m to resume or purge."
     waiting = sum(org.state == "waiting" for cluster in overview.clusters for org in cluster.organizations)
     if waiting:
         return f"No problems. {plural(waiting, 'organization')} not ready yet."

@@ -151,7 +151,7 @@ class Source:
         if self.snapshot is None:
             return ()
         return tuple(
-            action.model_copy(update={"command": use_own_preset(action.command, self._preset_option)})
+            action.model_copy(update={"command": use_own_preset(action.command, self.snapshot, self._preset_option)})
             for action in api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
         )
 

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.api.simulation import read_loopback_routes
-from bevel_tui.records.errors import BevelError, ExitCode
+from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, RunFinished, RunOutcome
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
@@ -54,6 +54,8 @@ class Deployment:
     rehearsal: bool = False
     check: bool = False
     destroy: bool = False
+    #: whether the preset that the clusters store is deployed. Of `network`, only its name and contexts count
+    is_stored: bool = False
     practise: Callable[[Any], Awaitable[None]] | None = None
     watch: Callable[[Any], None] | None = None
 
@@ -74,6 +76,8 @@ class Deployment:
         if self.clusters is not None:
             network, kubeconfig = await stack.enter_async_context(self.clusters(network))
             options = dataclasses.replace(options, kubeconfig=kubeconfig)
+        if self.is_stored:
+            network = await _read_stored(network, options.kubeconfig)
         used.append((network, options))
         if self.check:
             stream = api.check(network, options, cancel=control.cancel)
@@ -82,6 +86,19 @@ class Deployment:
         async with aclosing(stream) as events:
             async for event in events:
                 yield event
+
+
+async def _read_stored(network: Network, kubeconfig: str | None) -> Network:
+    from bevel_tui.api.inventory import read_deployed
+
+    deployed = await read_deployed(network, kubeconfig=kubeconfig)
+    if deployed is None:
+        raise BevelError(
+            Code.USAGE,
+            f"No cluster that responds stores the preset of network {network.name}. Nothing was changed.",
+            remedy="In the dashboard, press E to see what your preset would change, and deploy it from there.",
+        )
+    return deployed
 
 
 class Session:
@@ -153,6 +170,7 @@ class Session:
             rehearsal=deployment.rehearsal,
             records_missing=any(without_records(self.view)),
             checks=self.view.checks,
+            network=deployment.network if deployment.preset is None else None,
         )
 
     async def ended(self) -> None:

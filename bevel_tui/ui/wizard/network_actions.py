@@ -68,12 +68,9 @@ class NetworkActions:
                     return path
         return None
 
-    def _name_preset(self) -> str:
-        return str(self._find_preset() or f"{self._network.name}.yaml")
-
     def _write_command(self, verb: str, *options: str) -> str:
         kubeconfig = ("--kubeconfig", self._setup.kubeconfig) if self._setup.kubeconfig else ()
-        return " ".join(map(quoted, ("bevel-tui", verb, "--preset", self._name_preset(), *options, *kubeconfig)))
+        return " ".join(map(quoted, ("bevel-tui", verb, self._network.name, *options, *kubeconfig)))
 
     def _describe_places(self) -> str:
         return ", ".join(f"{name} (context {context})" for name, context in targets(self._network))
@@ -205,7 +202,7 @@ class NetworkActions:
         async with aclosing(renewing) as renewals:
             async for renewal in renewals:
                 task.tell(describe_renewal(renewal))
-        for sentence in list_next_steps(self._network, due, self._name_preset()):
+        for sentence in list_next_steps(self._network, due):
             task.warn(sentence)
         return f"The certificates of {plural(len(due), 'identity', 'identities')} are renewed."
 
@@ -278,7 +275,7 @@ class NetworkActions:
         """Restore an organization from a backup."""
         restore_backup(self._app, self._setup, self._network.name)
 
-    # ------------------------------------------------------------ close and destroy
+    # ------------------------------------------------------------ close, destroy and resume
 
     def close(self) -> None:
         """Close the network to strangers, after a confirmation."""
@@ -293,7 +290,7 @@ class NetworkActions:
         def answered(answer: str | None) -> None:
             if answer == "close":
                 options = api.RunOptions(kubeconfig=self._setup.kubeconfig, close=True)
-                self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options)))
+                self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, is_stored=True)))
 
         text = (
             "Passwords become random, and the gateways stop publishing administration. "
@@ -304,37 +301,61 @@ class NetworkActions:
 
     def destroy(self) -> None:
         """Ask whether the data stays, let the user type the network's name, and remove the network."""
-        name = self._network.name
-
-        def ask_for_name(answer: str | None) -> None:
-            if answer is None:
-                return
-            purges = answer == "purge"
-            effect = (
-                "Its volumes, keys and namespaces are deleted for ever."
-                if purges
-                else "Its volumes and keys stay, and a deployment uses them again."
-            )
-            command = self._write_command("destroy", *(["--purge-data"] if purges else []))
-            text = (
-                f"All nodes of {name} are removed from {self._describe_places()}. {effect}\n\nAs a command: {command}"
-            )
-            options = api.RunOptions(kubeconfig=self._setup.kubeconfig, purge_data=purges)
-
-            def start(answers: list[str] | None) -> None:
-                if answers is not None:
-                    self._setup.forget(name)
-                    self._app.push_screen(
-                        DeployScreen(Deployment(network=self._network, options=options, destroy=True))
-                    )
-
-            self._app.push_screen(ask_consent(f"Destroy {name}", text, [name], verb="destroys"), start)
-
         answers = (
-            Answer("keep", "Remove the nodes, and keep the ledger data", "k"),
+            Answer("keep", "Stop it: remove the nodes, and keep the ledger data", "k"),
             Answer("purge", "Also delete the ledger data and keys", "p", danger=True),
         )
-        self._app.push_screen(Dialog(f"Destroy {name}", "You confirm in the next step.", answers), ask_for_name)
+        self._app.push_screen(
+            Dialog(f"Destroy {self._network.name}", "You confirm in the next step.", answers),
+            lambda answer: None if answer is None else self._confirm_removal(purges=answer == "purge"),
+        )
+
+    def _confirm_removal(self, *, purges: bool) -> None:
+        name = self._network.name
+        effect = (
+            "Its volumes, keys and namespaces are deleted for ever."
+            if purges
+            else "Its volumes and keys stay, and a deployment uses them again."
+        )
+        command = self._write_command("destroy", *(["--purge-data"] if purges else []))
+        text = f"All nodes of {name} are removed from {self._describe_places()}. {effect}\n\nAs a command: {command}"
+        options = api.RunOptions(kubeconfig=self._setup.kubeconfig, purge_data=purges)
+
+        def start(answers: list[str] | None) -> None:
+            if answers is not None:
+                self._setup.forget(name)
+                self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, destroy=True)))
+
+        self._app.push_screen(ask_consent(f"Destroy {name}", text, [name], verb="destroys"), start)
+
+    def offer_resumption(self) -> None:
+        """Ask whether a stopped network is resumed or purged."""
+
+        def answered(answer: str | None) -> None:
+            if answer == "resume":
+                self._app.run_worker(self._resume(), name="resume", group="resume", exclusive=True)
+            elif answer == "purge":
+                self._confirm_removal(purges=True)
+
+        text = (
+            f"Its volumes and keys are in {self._describe_places()}.\n\n"
+            f"As commands:\n  {self._write_command('deploy')}\n  {self._write_command('destroy', '--purge-data')}"
+        )
+        answers = (
+            Answer("not", "Not now", "n"),
+            Answer("resume", "Resume: deploy its last preset, with its ledger", "r"),
+            Answer("purge", "Purge: delete its ledger data and keys", "p", danger=True),
+        )
+        self._app.push_screen(Dialog(f"{self._network.name} is stopped", text, answers), answered)
+
+    async def _resume(self) -> None:
+        deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
+        if deployed is None:
+            self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
+            self.edit()
+            return
+        options = api.RunOptions(kubeconfig=self._setup.kubeconfig)
+        self._app.push_screen(DeployScreen(Deployment(network=deployed, options=options)))
 
 
 def is_same_network(preset: Network, deployed: Network) -> bool:
@@ -383,8 +404,9 @@ def _confirm_restore(
         if answers is None:
             return
         context = answers[0]
+        kubeconfig_file = backup_files.choose_kubeconfig(backup, context, setup.kubeconfig)
         options = backup_files.RestoreOptions(
-            context=context, folder=file.parent, identities=identities, kubeconfig=setup.kubeconfig
+            context=context, folder=file.parent, identities=identities, kubeconfig=kubeconfig_file
         )
         network = backup_files.find_backed_up_network(backup)
 
@@ -400,7 +422,7 @@ def _confirm_restore(
                     _review_restored(app, setup, network, backup.cluster, context), name="restored", group="restored"
                 )
 
-        kubeconfig = ("--kubeconfig", setup.kubeconfig) if setup.kubeconfig else ()
+        kubeconfig = ("--kubeconfig", kubeconfig_file) if kubeconfig_file else ()
         command = " ".join(
             map(quoted, ("bevel-tui", "restore", str(file), "--key", key_file, "--context", context, *kubeconfig))
         )

@@ -219,6 +219,9 @@ class StartScreen(BaseScreen):
             return None
 
     def _open_network(self, summary: NetworkSummary) -> None:
+        if summary.is_stopped:
+            self._manage_network(summary, "offer_resumption")
+            return
         network = self._parse_network(summary)
         if network is not None and self.setup.hooks.dashboard is not None:
             self.setup.hooks.dashboard(self.app, self.setup, network)
@@ -231,11 +234,14 @@ class StartScreen(BaseScreen):
 
     def action_manage(self, verb: str) -> None:
         """Begin an action on the selected network."""
+        if self._selected_network is not None:
+            self._manage_network(self._selected_network, verb)
+
+    def _manage_network(self, summary: NetworkSummary, verb: str) -> None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions
 
-        summary = self._selected_network
-        network = self._parse_network(summary) if summary is not None else None
-        if summary is not None and network is not None:
+        network = self._parse_network(summary)
+        if network is not None:
             getattr(NetworkActions(self.app, self.setup, network, simulated=summary.simulated), verb)()
 
     async def on_unmount(self) -> None:

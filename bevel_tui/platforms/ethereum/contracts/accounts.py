@@ -1,6 +1,7 @@
 """The account that signs: the user's own, or one for each organization whose key is in a Secret.
 
-An organization's account is the same in every call, so a contract can have an owner.
+An organization's account is the same in every call, so a contract can have an owner. A ConfigMap beside the Secret has the
+account's address, which tells a lost key from a first use.
 """
 
 from __future__ import annotations
@@ -8,6 +9,7 @@ from __future__ import annotations
 import base64
 import re
 import secrets
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
@@ -15,6 +17,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
@@ -41,15 +44,31 @@ async def find_account(network: Network, access: ContractAccess, organization: O
 
 
 async def ensure_account(network: Network, access: ContractAccess, organization: Organization) -> LocalAccount:
-    """The organization's account, which is created at its first use. Raises BevelError."""
+    """The organization's account, which is created at its first use. Raises BevelError, also if its key is lost."""
+    cluster, namespace = organization.cluster, namespace_of(network, organization)
+    record = await access.get_object(cluster, ObjectRef("v1", "ConfigMap", SECRET, namespace))
+    address = ((record or {}).get("data") or {}).get("address")
     while (account := await find_account(network, access, organization)) is None:
+        if address:
+            delete_command = f"{kubectl(network.cluster(cluster).context, namespace, kubeconfig=network.cluster(cluster).kubeconfig)} delete configmap {SECRET}"
+            raise BevelError(
+                Code.DESTRUCTIVE,
+                f"Secret {namespace}/{SECRET} is missing. It had the key of account {address}, which may own contracts.",
+                remedy=f"Restore the backup of {organization.name} (bevel-tui restore FILE --key KEY-FILE). Only if no backup "
+                f"has the key, give up the account, and the next transaction creates another one: {delete_command}",
+            )
         secret = {
             "apiVersion": "v1",
             "kind": "Secret",
-            "metadata": {"name": SECRET, "namespace": namespace_of(network, organization)},
+            "metadata": {"name": SECRET, "namespace": namespace},
             "data": {KEY: base64.b64encode(f"0x{secrets.token_hex(32)}".encode()).decode()},
         }
-        await access.create_object(organization.cluster, secret)
+        await access.create_object(cluster, secret)
+    if address != account.address:
+        metadata = {"name": SECRET, "namespace": namespace}
+        record = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"address": account.address}}
+        with suppress(BevelError):  # a user who may only read can still send
+            await access.apply_object(cluster, record)
     return account
 
 

@@ -1,0 +1,225 @@
+"""Finds the networks of bevel-tui in the contexts of a kubeconfig, by their records. Only reads.
+
+One preset can serve staging and production, so a name does not identify a network. Records belong to the same network only if
+they agree on the identities of its clusters.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
+
+from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.labels import HOME
+from bevel_tui.clusters.state import cluster_identities, inventory, recorded_state
+from bevel_tui.clusters.state.recorded_state import StoredHistory
+from bevel_tui.kube import contexts
+from bevel_tui.kube.client import ApiError
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import get_metadata
+
+#: seconds for one context to respond
+_PATIENCE = 10.0
+
+
+class Place(NamedTuple):
+    """A context. `kubeconfig` is set if the merged kubeconfig hides the context behind another one of its name."""
+
+    context: str
+    kubeconfig: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Sighting:
+    """The records of a network in one cluster. `cluster` is the network's name for it; empty if no record tells."""
+
+    place: Place
+    uid: str
+    cluster: str
+    history: StoredHistory
+
+
+@dataclass(slots=True)
+class FoundNetwork:
+    """A network, with its records in each cluster that has some."""
+
+    name: str
+    sightings: list[Sighting] = field(default_factory=list)
+
+    @property
+    def contexts(self) -> tuple[str, ...]:
+        """The contexts in which the network was found."""
+        return tuple(dict.fromkeys(sighting.place.context for sighting in self.sightings))
+
+    @property
+    def state(self) -> Literal["running", "stopped", "unrecorded"]:
+        """``unrecorded``: only the founding record is left, as after `destroy` of version 0.3 or earlier."""
+        if any(sighting.history.inventory for sighting in self.sightings):
+            return "running"
+        return "stopped" if any(sighting.history.last_inventory for sighting in self.sightings) else "unrecorded"
+
+    @property
+    def founding(self) -> Mapping[str, str]:
+        """The data of the founding record. Empty without one."""
+        return next((sighting.history.founding for sighting in self.sightings if sighting.history.founding), {})
+
+    def has_several_operators(self) -> bool:
+        """Whether the clusters were deployed for different organizations (`--as`). Raises BevelError."""
+        texts = {sighting.history.last_inventory.get(inventory.NETWORK_KEY) for sighting in self.sightings}
+        networks = [parse_stored(text, source=f"the inventory of {self.name}") for text in texts if text]
+        everybody = frozenset.intersection(*(_list_names(network) for network in networks)) if networks else frozenset()
+        return len({everybody.intersection(managed_organizations(network)) for network in networks}) > 1
+
+    def parse(self) -> Network:
+        """Return the last preset with the contexts of this machine. Raises BevelError if it cannot be read."""
+        network = recorded_state.recall_network(self.name, [sighting.history for sighting in self.sightings])
+        clusters = []
+        for cluster in network.clusters:
+            places = [sighting.place for sighting in self.sightings if sighting.cluster == cluster.name]
+            if places:
+                place = next((place for place in places if place.context == cluster.context), places[0])
+                clusters.append(cluster.model_copy(update=place._asdict()))
+            else:
+                clusters.append(cluster)
+        return network.model_copy(update={"clusters": tuple(clusters)})
+
+    def includes(self, new: Sighting) -> bool:
+        """Whether the records are of this network, and not of another one with the same name."""
+        recorded = set(recorded_state.recall_uids({"": new.history}).values())
+        for known in self.sightings:
+            if new.uid and new.uid == known.uid:
+                return True
+            if new.uid and known.uid and new.cluster and new.cluster == known.cluster:
+                return False
+        known_uids = {uid for each in self.sightings for uid in recorded_state.recall_uids({"": each.history}).values()}
+        if not recorded or not known_uids or not recorded.isdisjoint(known_uids):
+            return True
+        # operators of one network record only their own clusters
+        return _read_managed_clusters(self.name, new).isdisjoint(
+            cluster for each in self.sightings for cluster in _read_managed_clusters(self.name, each)
+        )
+
+
+class Search(NamedTuple):
+    """The networks that were found, and the reason for each context that could not be read."""
+
+    networks: tuple[FoundNetwork, ...]
+    failures: Mapping[str, str]
+    #: whether no context could be read
+    is_blind: bool
+
+
+async def find_networks(name: str | None, named_contexts: Sequence[str], kubeconfig: str | None) -> Search:
+    """Find the networks of this name (None: all) in the named contexts, or else in all of them.
+
+    The other clusters of a network are also searched in the other contexts. Raises BevelError for an unusable kubeconfig
+    and for an unknown context.
+    """
+    merged = contexts.read(kubeconfig)
+    if not merged.contexts:
+        raise contexts.explain_missing_contexts(kubeconfig)
+    places = [Place(context.name) for context in merged.contexts]
+    places += dict.fromkeys(Place(hidden.name, str(hidden.file)) for hidden in merged.hidden)
+    chosen = [Place(merged.context(context).name) for context in named_contexts] or places
+    sightings, failures = await _read_places(chosen, name, kubeconfig)
+    networks: list[FoundNetwork] = []
+    for network_name, sighting in sightings:
+        if not _add_sighting(networks, network_name, sighting):
+            networks.append(FoundNetwork(network_name, [sighting]))
+    if len(networks) == 1 and len(chosen) < len(places) and _lacks_clusters(networks[0]):
+        other_places = [place for place in places if place not in chosen]
+        recorded_uids = recorded_state.recall_uids({"": networks[0].sightings[0].history}).values()
+        for _, sighting in (await _read_places(other_places, networks[0].name, kubeconfig))[0]:
+            if sighting.uid in recorded_uids:
+                networks[0].sightings.append(sighting)
+    reasons = {place.context: reason for place, reason in failures.items()}
+    return Search(tuple(networks), reasons, len(failures) == len(chosen))
+
+
+def _add_sighting(networks: Iterable[FoundNetwork], name: str, sighting: Sighting) -> bool:
+    for network in networks:
+        if network.name == name and network.includes(sighting):
+            network.sightings.append(sighting)
+            return True
+    return False
+
+
+def _lacks_clusters(network: FoundNetwork) -> bool:
+    recorded_uids = recorded_state.recall_uids({"": network.sightings[0].history})
+    return not recorded_uids.keys() <= {sighting.cluster for sighting in network.sightings}
+
+
+def _list_names(network: Network) -> frozenset[str]:
+    return frozenset(organization.name for organization in network.organizations)
+
+
+def _read_managed_clusters(name: str, sighting: Sighting) -> set[str]:
+    try:
+        network = recorded_state.recall_network(name, [sighting.history])
+    except BevelError:  # of a newer version
+        return set()
+    return {organization.cluster for organization in network.organizations if organization.managed}
+
+
+async def _read_places(
+    places: Sequence[Place], name: str | None, kubeconfig: str | None
+) -> tuple[list[tuple[str, Sighting]], dict[Place, str]]:
+    sightings: dict[Place, list[tuple[str, Sighting]]] = {place: [] for place in places}
+    failures: dict[Place, str] = {}
+
+    async def read(place: Place) -> None:
+        try:
+            async with asyncio.timeout(_PATIENCE):
+                client = await connect_client(place.context, place.kubeconfig or kubeconfig)
+                try:
+                    sightings[place] = await _read_cluster(client, place, name)
+                finally:
+                    await client.close()
+        except (ApiError, BevelError) as error:
+            failures[place] = error.message
+        except TimeoutError:
+            failures[place] = f"no response within {_PATIENCE:.0f} s"
+
+    await asyncio.gather(*map(read, places))
+    return [sighting for place in places for sighting in sightings[place]], failures
+
+
+async def _read_cluster(client: Cluster, place: Place, name: str | None) -> list[tuple[str, Sighting]]:
+    if name is None:
+        histories = recorded_state.group_records(await client.list("v1", "ConfigMap", HOME))
+    else:  # this needs no permission to list
+        history = await recorded_state.read_history(client, name)
+        histories = {name: history} if history.inventory or history.founding else {}
+    uid = await _read_uid(client) if histories else ""
+    return [
+        (network, Sighting(place, uid, history.name_cluster(uid), history)) for network, history in histories.items()
+    ]
+
+
+async def _read_uid(client: Cluster) -> str:
+    """Return what tells this cluster from others: its identity, or its address if the user may not read that."""
+    try:
+        return str(get_metadata(await client.get(cluster_identities.SYSTEM) or {}).get("uid") or client.server)
+    except ApiError:
+        return client.server
+
+
+def describe_no_network(search: Search, name: str | None) -> BevelError:
+    """Return the error for a search without a result."""
+    details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
+    if search.is_blind:
+        return BevelError(
+            Code.CLUSTER_UNREACHABLE, "None of the clusters in the kubeconfig can be used.", details=details
+        )
+    return BevelError(
+        Code.USAGE,
+        f"No network {f'named {name} ' if name else ''}was found in your contexts.",
+        details=details,
+        remedy="Specify a preset file, or the kubeconfig of the network (--kubeconfig).",
+    )
