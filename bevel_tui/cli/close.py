@@ -10,7 +10,8 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import announce_edits, confirm, describe_contexts
+from bevel_tui.cli.common.confirmation import describe_contexts
+from bevel_tui.cli.common.effects_question import confirm_effects
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -48,14 +49,13 @@ def command(
     """Close a network that bevel-tui 0.1 or 0.2 deployed to strangers.
 
     Passwords become random, and the gateways stop publishing administration. Nodes restart one at a time. If you
-    specify a file, the command also deploys its changes, and names them first. If it is interrupted, run it again.
+    specify a file, the command also deploys its changes, and shows their effects. If it is interrupted, run it again.
 
     \b
     Examples:
       bevel-tui close my-network --dry-run
       bevel-tui close my-network
     """
-    from bevel_tui.api.inventory import read_deployed
     from bevel_tui.clusters.options import RunOptions
 
     network = options.load_network(options.require_preset(preset), own, decide=False)
@@ -70,15 +70,10 @@ def command(
     )
     if dry_run:
         ctx.exit(_print_changes(network, run_options, output))
-    if options.get_found_network() is None:
-        deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
-        if deployed is not None:
-            announce_edits(network, deployed)
-    confirm(
-        f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time.",
-        yes=yes,
-        remedy="Add --yes to close the network without a prompt, or --dry-run to see the changes.",
-    )
+    if not yes:
+        question = f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time."
+        remedy = "Add --yes to close the network without a prompt, or --dry-run to see the changes."
+        asyncio.run(confirm_effects(question, network, run_options, remedy=remedy))
     ctx.exit(asyncio.run(_close_network(network, run_options, output, color)))
 
 

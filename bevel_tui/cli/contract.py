@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from bevel_tui import api
 from bevel_tui.api import contracts
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code
@@ -242,7 +243,9 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
 def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]) -> None:
     """Ask if the run does more than the user has named: a first deployment, or other edits of the preset. Raises BevelError."""
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.cli.common.confirmation import announce_edits, confirm, describe_contexts
+    from bevel_tui.cli.common.confirmation import confirm, describe_contexts
+    from bevel_tui.cli.common.effects_question import confirm_effects
+    from bevel_tui.network.context_option import has_edits
 
     deployed = asyncio.run(read_deployed(network, kubeconfig=given["kubeconfig"]))
     if deployed is None:
@@ -256,24 +259,29 @@ def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]
     wanted = contracts.add_contract(network, source) or network
     with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
         deployed = contracts.add_contract(deployed, source) or deployed
-    if announce_edits(wanted, deployed):
-        question = f"Deploy these changes with the contract to network {network.name} in {describe_contexts(network)}?"
-        confirm(
-            question, yes=given["yes"], remedy="Deploy the preset first, or add --yes to deploy it with the contract."
+    if not given["yes"] and sys.stdin.isatty() and sys.stderr.isatty() and has_edits(wanted, deployed):
+        question = (
+            f"The preset has other changes, too. Deploy them to network {network.name} in {describe_contexts(network)}?"
         )
+        asyncio.run(confirm_effects(question, wanted, _make_run_options(given)))
 
 
-async def _deploy_contract(network: Network, source: ContractSource, given: dict[str, Any]) -> ContractResult:
-    from bevel_tui.cli.common.signals import cancel_on_signals
-    from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
-    from bevel_tui.clusters.options import RunOptions
+def _make_run_options(given: dict[str, Any]) -> api.RunOptions:
+    from bevel_tui.cli.deploy import RUN_BUDGET
 
-    run_options = RunOptions(
+    return api.RunOptions(
         kubeconfig=given["kubeconfig"],
         charts=given["charts"],
         gateway_charts=given["gateway_charts"],
         timeout=given["timeout"] or RUN_BUDGET,
     )
+
+
+async def _deploy_contract(network: Network, source: ContractSource, given: dict[str, Any]) -> ContractResult:
+    from bevel_tui.cli.common.signals import cancel_on_signals
+    from bevel_tui.cli.deploy import show_run, write_summary
+
+    run_options = _make_run_options(given)
 
     async def show(events: AsyncIterator[AnyEvent]) -> None:
         code, view = await show_run(events, "text", given["color"])

@@ -118,6 +118,7 @@ def build_screen(
     `rehearsal`: the clusters are simulated and end with this program. `preset` is the deployed preset.
     `network`: show only this one. `setup`: the state of the wizard, if the dashboard was opened from it.
     """
+    from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.connect import write_files
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.ui.dashboard.cli_callbacks import Tools
@@ -127,6 +128,7 @@ def build_screen(
     from bevel_tui.ui.deployment.session import Deployment
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Hooks, Setup
+    from bevel_tui.views.effects import list_effect_lines
 
     def deploy(app: Any, network: Network, setup: Setup) -> None:
         options = RunOptions(kubeconfig=kubeconfig, allow_destructive=setup.consent)
@@ -142,6 +144,13 @@ def build_screen(
             options = RunOptions(kubeconfig=kubeconfig)
             deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
             dashboard.app.push_screen(DeployScreen(deployment))
+
+    async def preview(name: str) -> list[str]:
+        network = source.network(name)
+        deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
+        if deployed is None:
+            return ["No cluster that responds stores the preset, so the run would change nothing."]
+        return list_effect_lines(await api.preview(deployed, RunOptions(kubeconfig=kubeconfig, journal=False)))
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)
@@ -173,5 +182,6 @@ def build_screen(
         follow=partial(api.follow_ledger, kubeconfig=kubeconfig, pods=False),
     )
     source = Source(watching, kubeconfig=kubeconfig, readonly=readonly, preset=preset, network=network, clock=time.time)
+    source.preview = preview
     dashboard = DashboardScreen(source, retry=retry, tools=tools)
     return dashboard

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from typing import Any
+from collections.abc import Iterable
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
@@ -59,25 +58,10 @@ def use_access_of(preset: Network, deployed: Network) -> Network:
     )
 
 
-def list_edits(preset: Network, deployed: Network) -> list[str]:
-    """The changes of a preset that are not deployed, as ``path: old -> new``. What it omits stays as it is."""
+def has_edits(preset: Network, deployed: Network) -> bool:
+    """Whether a preset has changes that are not deployed. What it omits stays as it is, and is no change."""
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
-    running = use_access_of(preset, deployed)
-    return list(
-        _compare(running.model_dump(mode="json", by_alias=True), wanted.model_dump(mode="json", by_alias=True), "")
-    )
-
-
-def _compare(old: Any, new: Any, path: str) -> Iterator[str]:
-    if isinstance(old, list) and isinstance(new, list) and all(isinstance(e, dict) and "name" in e for e in old + new):
-        old, new = ({entry["name"]: entry for entry in entries} for entries in (old, new))
-    if isinstance(old, dict) and isinstance(new, dict):
-        for key in old | new:
-            yield from _compare(old.get(key), new.get(key), f"{path}.{key}".lstrip("."))
-    elif isinstance(old, dict) or isinstance(new, dict):
-        yield f"{path}: {'added' if isinstance(new, dict) else 'removed'}"
-    elif old != new:
-        yield f"{path}: {old} -> {new}"
+    return wanted.model_dump() != use_access_of(preset, deployed).model_dump()
 
 
 def _usage_error(message: str, names: list[str]) -> BevelError:

@@ -3,17 +3,26 @@ tell people to type, is one that the command line takes."""
 
 from __future__ import annotations
 
+import ast
 import re
 import shlex
+from collections.abc import Iterator
+from pathlib import Path
 
 import click
 import pytest
 
 from bevel_tui.cli import cli
+from bevel_tui.cli.common.command_names import COMMANDS
 from tests.docs.pages import PAGES, ROOT, commands, mentions
 
-#: `bevel-tui` with a command, in a text of the program; a sentence goes on with a word that is none
-_SAID = re.compile(r"[`$] ?(?:kubectl bevel|bevel-tui) ([^`\"']+)[`\"']")
+#: a command in a text of the program: where one can begin, and up to the end of its clause
+_SAID = re.compile(
+    r"(?:^ *|[:$] +|[(`]|\b[Rr]un |&& )bevel-tui ([a-z-]+(?: [^`\n]*?)?)(?=[.,;:](?:\s|$)|[)`\n]|  | \(| &&|$)",
+    re.MULTILINE,
+)
+#: what the program puts into a text
+_VALUE = "VALUE"
 
 
 def documented() -> list[tuple[str, str]]:
@@ -28,12 +37,32 @@ def documented() -> list[tuple[str, str]]:
     return [(name, text) for text, name in found.items()]
 
 
+def read_texts(source: Path) -> Iterator[str]:
+    """The strings of a module without its docstrings, or the lines of a table of messages."""
+    text = source.read_text(encoding="utf-8")
+    if "bevel-tui " not in text:
+        return
+    if source.suffix == ".toml":
+        yield from text.replace("\\\n", "").replace('"', "\n").splitlines()
+        return
+    nodes = list(ast.walk(ast.parse(text)))
+    skipped = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    for node in nodes:
+        if isinstance(node, ast.JoinedStr):
+            skipped.update(node.values)
+            yield "".join(part.value if isinstance(part, ast.Constant) else _VALUE for part in node.values)
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node not in skipped:
+            yield node.value
+
+
 def said() -> list[tuple[str, str]]:
     found = {}
-    for source in sorted((ROOT / "bevel_tui").rglob("*.py")):
-        for match in _SAID.finditer(source.read_text(encoding="utf-8")):
-            if "..." not in match[1] and re.fullmatch(r"[\w./<>:-]+( [\w./<>:=,*-]+)*", match[1]):
-                found.setdefault(f"bevel-tui {match[1]}", str(source.relative_to(ROOT)))
+    for source in sorted(path for suffix in ("py", "toml") for path in (ROOT / "bevel_tui").rglob(f"*.{suffix}")):
+        for match in (match for text in read_texts(source) for match in _SAID.finditer(text)):
+            # "bevel-tui deletes the pod" is a sentence, and options may follow a word without a blank
+            line = re.sub(rf"(?<=[^ =]){_VALUE}", "", match[1])
+            if "..." not in line and (line.split()[0] in COMMANDS or " --" in line):
+                found.setdefault(f"bevel-tui {line}", str(source.relative_to(ROOT)))
     return [(where, text) for text, where in found.items()]
 
 
@@ -65,10 +94,12 @@ def taken(command: click.Command, parent: click.Context, arguments: list[str]) -
     """Parse as the program does, without calling it. Raises click.UsageError for options and choices that are not."""
     ctx = click.Context(command, info_name="x", parent=parent)
     options, rest, _ = command.make_parser(ctx).parse_args(list(arguments))
-    assert isinstance(command, click.Group) or not rest, rest
+    takes_network = "[FILE|NETWORK]" in command.collect_usage_pieces(ctx) and not isinstance(options.get("preset"), str)
+    if len([word for word in rest if word != _VALUE]) > takes_network and not isinstance(command, click.Group):
+        raise click.UsageError(f"unexpected arguments: {rest}")
     for parameter in command.params:
         given = options.get(parameter.name)
-        if isinstance(parameter.type, click.Choice) and isinstance(given, str):
+        if isinstance(parameter.type, click.Choice) and isinstance(given, str) and _VALUE not in given:
             parameter.type.convert(given, parameter, ctx)
 
 
@@ -83,4 +114,4 @@ def test_what_is_wrong_is_found(arguments: list[str]) -> None:
 
 def test_there_are_some() -> None:
     assert len(documented()) > 60
-    assert len(said()) > 10
+    assert len(said()) > 50

@@ -31,17 +31,6 @@ def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: 
         raise BevelError(Code.INTERRUPTED, "Nothing was changed.", remedy="")
 
 
-def announce_edits(preset: Network, deployed: Network) -> bool:
-    """Name the edits that a command other than `deploy` is about to apply with a preset. Return whether there are any."""
-    from bevel_tui.network.context_option import list_edits
-
-    edits = list_edits(preset, deployed)
-    if edits:
-        sys.stderr.write("note: This command also deploys these changes of the preset:\n")
-        sys.stderr.writelines(f"  {edit}\n" for edit in edits)
-    return bool(edits)
-
-
 def _ask(question: str) -> bool:
     """Ask on standard error, because standard output may be a file. Anything but yes is no."""
     if os.environ.get("TERM", "") in ("", "dumb"):

@@ -7,7 +7,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from bevel_tui.clusters.state.find_networks import FoundNetwork, describe_no_network, find_networks
+from bevel_tui.clusters.state.find_networks import FoundNetwork, Search, find_networks
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
@@ -38,8 +38,7 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
         raise NoNetworkError(error.code, error.message, details=error.details, remedy=error.remedy) from None
     networks = search.networks
     if not networks:
-        error = describe_no_network(search, name)
-        raise NoNetworkError(error.code, error.message, details=error.details, remedy=error.remedy)
+        raise _describe_no_network(search, name)
     if len(networks) > 1:
         has_one_name = len({network.name for network in networks}) == 1
         raise BevelError(
@@ -52,6 +51,21 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
         )
     network = use_contexts(networks[0].parse(), [context for context in contexts if _CLUSTER.match(context)])
     return DeployedNetwork(network, networks[0], tuple(search.failures))
+
+
+def _describe_no_network(search: Search, name: str | None) -> NoNetworkError:
+    """Return the error for a search without a result."""
+    details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
+    if search.is_blind:
+        return NoNetworkError(
+            Code.CLUSTER_UNREACHABLE, "None of the clusters in the kubeconfig can be used.", details=details
+        )
+    return NoNetworkError(
+        Code.USAGE,
+        f"No network {f'named {name} ' if name else ''}was found in your contexts.",
+        details=details,
+        remedy="Specify a preset file, or the kubeconfig of the network (--kubeconfig).",
+    )
 
 
 def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
@@ -69,7 +83,8 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
     if found.state != "unrecorded":
         return
     lacking = of_data(found.founding).joined.keys() - {organization.name for organization in network.organizations}
-    if lacking or asyncio.run(has_releases(network, kubeconfig)):
+    is_running = not lacking and asyncio.run(has_releases(network, kubeconfig))
+    if lacking or is_running:
         raise BevelError(
             Code.USAGE,
             f"The clusters store only the first preset of network {network.name}, which may differ from the last one.",

@@ -321,12 +321,12 @@ def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool =
 
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.api.running_network import decided_network
-    from bevel_tui.network.context_option import list_edits
+    from bevel_tui.network.context_option import has_edits
     from bevel_tui.network.recorded_domains import has_example_domains
 
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
-    if deployed is not None and list_edits(network, deployed):
+    if deployed is not None and has_edits(network, deployed):
         _write_note(f"{preset} differs from what is deployed, and this command uses what is deployed.")
         _write_note("To see the difference: bevel-tui plan --preset FILE --diff")
     network = deployed or network

@@ -21,7 +21,7 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import get_metadata
 
 #: seconds for one context to respond
@@ -208,18 +208,3 @@ async def _read_uid(client: Cluster) -> str:
         return str(get_metadata(await client.get(cluster_identities.SYSTEM) or {}).get("uid") or client.server)
     except ApiError:
         return client.server
-
-
-def describe_no_network(search: Search, name: str | None) -> BevelError:
-    """Return the error for a search without a result."""
-    details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
-    if search.is_blind:
-        return BevelError(
-            Code.CLUSTER_UNREACHABLE, "None of the clusters in the kubeconfig can be used.", details=details
-        )
-    return BevelError(
-        Code.USAGE,
-        f"No network {f'named {name} ' if name else ''}was found in your contexts.",
-        details=details,
-        remedy="Specify a preset file, or the kubeconfig of the network (--kubeconfig).",
-    )

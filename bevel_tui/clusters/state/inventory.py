@@ -16,7 +16,7 @@ from bevel_tui.clusters.labels import HOME, NETWORK, RESTORED, network_labels, o
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_annotations, get_mutable
+from bevel_tui.records.objects import Object, get_annotations, get_mutable
 from bevel_tui.records.steps import ObjectRef
 
 NETWORK_KEY = "network.yaml"
@@ -74,7 +74,7 @@ def is_current(record: dict[str, Any] | None, data: dict[str, str]) -> bool:
     return record is not None and record.get("data") == data and not read_backup_time(record)
 
 
-def read_backup_time(record: dict[str, Any] | None) -> str:
+def read_backup_time(record: Object | None) -> str:
     """Return the time of the backup that a record comes from; empty for a record of a deployment."""
     annotations = get_annotations(record or {})
     return str(annotations.get(RESTORED) or "")

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.actions import Action, Subject
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.widgets import dialog
 from bevel_tui.ui.widgets.dialog import Answer, Dialog
@@ -63,14 +64,38 @@ def offer_actions(screen: Screen[None], source: Source, about: Subject, retry: R
     )
 
     def chosen(answer: str | None) -> None:
-        if answer is not None:
-            _confirm_action(screen, source, actions[int(answer)], retry)
+        if answer is None:
+            return
+        action = actions[int(answer)]
+        if action.kind == "retry-release" and action.network is not None and source.preview is not None:
+            screen.notify(clean(f"Comparing network {action.network} with its deployed preset..."), timeout=2)
+            previewing = _preview_repair(screen, source, action, retry, source.preview)
+            screen.run_worker(previewing, name="preview", group="preview", exclusive=True)
+        else:
+            _confirm_action(screen, source, action, retry)
 
     explanation = "bevel-tui shows what the action does before it asks you to confirm."
     screen.app.push_screen(Dialog("Choose an action", f"{advice}\n\n{explanation}".lstrip(), answers), chosen)
 
 
-def _confirm_action(screen: Screen[None], source: Source, action: Action, retry: Retry | None) -> None:
+async def _preview_repair(
+    screen: Screen[None],
+    source: Source,
+    action: Action,
+    retry: Retry | None,
+    preview: Callable[[str], Awaitable[list[str]]],
+) -> None:
+    try:
+        effects = await preview(str(action.network))
+    except BevelError as error:
+        effects = [f"What the run would change is not known: {error.message}"]
+    if screen.is_current:
+        _confirm_action(screen, source, action, retry, effects)
+
+
+def _confirm_action(
+    screen: Screen[None], source: Source, action: Action, retry: Retry | None, effects: Sequence[str] = ()
+) -> None:
     async def carry_out() -> None:
         result = await source.act(action)
         screen.notify(clean(result.message), severity="information" if result.ok else "error")
@@ -86,7 +111,7 @@ def _confirm_action(screen: Screen[None], source: Source, action: Action, retry:
             return
         screen.run_worker(carry_out(), name=action.kind)
 
-    text = clean(action.effect)
+    text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
     if command := shorten_command(action.command):
         text += "\n\nThe equivalent command:\n  " + clean(command)
     screen.app.push_screen(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterable, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from typing import Any, Protocol
@@ -90,6 +90,8 @@ class Source:
         self.navigator: Navigator | None = None
         #: begins the renewal for the network that has this cluster and namespace; set by the first screen, too
         self.renew: Callable[[str, str | None], None] | None = None
+        #: returns what a repair of the network of this name would do, one line for each effect
+        self.preview: Callable[[str], Awaitable[list[str]]] | None = None
         self.snapshot: Snapshot | None = None
         self.diagnosis = Diagnosis()
         self.overview: Overview | None = None
