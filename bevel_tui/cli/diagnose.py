@@ -189,7 +189,7 @@ def _describe_limits(snapshot: Snapshot) -> str:
     if not snapshot.networks:
         limits.insert(0, "addresses and ledgers (no network was found)")
     else:
-        limits.insert(0, "connections from inside the clusters (bevel-tui check tests them)")
+        limits.insert(0, "connections from inside the clusters (to test them, run bevel-tui check)")
     return "; ".join(limits)
 
 

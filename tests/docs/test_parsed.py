@@ -21,6 +21,8 @@ _SAID = re.compile(
     r"(?:^ *|[:$] +|[(`]|\b[Rr]un |&& )bevel-tui ([a-z-]+(?: [^`\n]*?)?)(?=[.,;:](?:\s|$)|[)`\n]|  | \(| &&|$)",
     re.MULTILINE,
 )
+#: texts that leave a part of the command open
+_SKETCH = re.compile(r"\.\.\.|[{(]|^contract VALUE")
 #: what the program puts into a text
 _VALUE = "VALUE"
 
@@ -61,7 +63,7 @@ def said() -> list[tuple[str, str]]:
         for match in (match for text in read_texts(source) for match in _SAID.finditer(text)):
             # "bevel-tui deletes the pod" is a sentence, and options may follow a word without a blank
             line = re.sub(rf"(?<=[^ =]){_VALUE}", "", match[1])
-            if "..." not in line and (line.split()[0] in COMMANDS or " --" in line):
+            if not _SKETCH.search(line) and (line.split()[0] in COMMANDS or re.match(r"\S+ --", line)):
                 found.setdefault(f"bevel-tui {line}", str(source.relative_to(ROOT)))
     return [(where, text) for text, where in found.items()]
 

@@ -46,6 +46,7 @@ async def test_stopped_network_is_resumed_and_purged_without_a_file(operator: Op
     assert yaml.safe_load(await succeed(operator, "bevel-tui presets show"))["platform"]["version"] == "24.1.0"
 
     other = {**upgraded, "name": "other", "organizations": [{**upgraded["organizations"][0], "name": "delta"}]}
+    other["clusters"] = [{**upgraded["clusters"][0], "domain": "other.example.test"}]
     operator.write_preset(other, "another network")
     await succeed(operator)
     assert ports and ports.isdisjoint(read_ports(operator, "delta-bes"))
