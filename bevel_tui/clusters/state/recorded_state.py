@@ -143,6 +143,17 @@ def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
     return _with_joined(past, past.founding).applied
 
 
+def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, str]:
+    """Return the presets that founding records give, as text by network. Unreadable records are left out."""
+    from bevel_tui.network.save import dump_record
+
+    presets = {}
+    for name, founding in records.items():
+        with contextlib.suppress(BevelError):
+            presets[name] = dump_record(recall_network(name, [StoredHistory(founding=founding)]))
+    return presets
+
+
 def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
     """Return the inventory that counts among those of a network's clusters, or an empty mapping.
 
