@@ -58,6 +58,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
     notes = _check_rules(network)
     record = platform(network.platform.type)
     placed_network, network = network, without_placement(network)
+    with_leaving = placed_network if past is None else past.add_leaving(placed_network)
     if past is None:
         declared = list(record.planner().steps(network))
     else:
@@ -72,12 +73,12 @@ def build(network: Network, past: Past | None = None) -> Plan:
     for cluster in network.clusters:
         declared += module.steps(network, cluster, by_cluster[cluster.name])
         declared += external_dns.steps(network, cluster, by_cluster[cluster.name])
-    declared = apply_pod_settings(placed_network, [*declared, *plan_policies(network, declared)])
+    declared = apply_pod_settings(with_leaving, [*declared, *plan_policies(network, declared)])
     declared = without_empty_barriers(network, declared)
     declared = order_lanes(declared)
     declared = add_waits(declared, record.find_early_rule)
     declared += plan_checks(network, declared, by_cluster)
-    declared = assign_operators(network, mark_release_forms(network, declared))
+    declared = assign_operators(with_leaving, mark_release_forms(with_leaving, declared))
     gateway_facts = module.about(network)
     return Plan(
         network_name=network.name,

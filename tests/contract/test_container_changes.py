@@ -12,7 +12,12 @@ import pytest
 
 from bevel_tui.platforms import substrate
 from bevel_tui.platforms.common import base58, container_changes, pod_policy
-from bevel_tui.platforms.common.container_changes import ContainerChange, change_containers, change_manifest
+from bevel_tui.platforms.common.container_changes import (
+    ContainerChange,
+    change_containers,
+    change_manifest,
+    correct_root,
+)
 from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.shell import read_script
 from bevel_tui.records.steps import ReleaseStep
@@ -67,6 +72,20 @@ def test_helm_and_placeholders_change_containers_alike(tmp_path: Path) -> None:
     assert {mount["name"] for mount in node["volumeMounts"]} == {"blocks", *(one["name"] for one in server["volumes"])}
     assert rendered[0]["spec"]["volumeClaimTemplates"] == [{"metadata": {"name": "blocks"}}]
     assert (job["containers"][0]["image"], job["containers"][0]["workingDir"]) == ("example.test/new:2", "/tmp")
+
+
+def test_helm_and_placeholders_protect_the_root_alike(tmp_path: Path) -> None:
+    part = {"name": "blocks", "mountPath": "/blocks/new", "subPath": "new"}
+    narrowed = {"node": ContainerChange(removed_mounts=("blocks",), added_mounts=(part,), folders=("/cache",))}
+    step = correct_root(change_containers(STEP, CHANGES), ("node", "copy-programs", "register"), narrowed)
+    rendered = render_tree(container_changes.add_container_changes(CHART), step, tmp_path)
+    assert rendered == [change_manifest(manifest, step.values) for manifest in render_tree(CHART, step, tmp_path)]
+    server, job = list_pods(rendered)
+    (node,), (copier,) = server["containers"], server["initContainers"]
+    assert node["securityContext"] == copier["securityContext"] == {"readOnlyRootFilesystem": True}
+    assert {"/tmp", "/root", "/cache", "/blocks/new"} <= {mount["mountPath"] for mount in node["volumeMounts"]}
+    assert node["volumeMounts"][0]["name"] != copier["volumeMounts"][0]["name"]
+    assert "securityContext" not in job["containers"][0]
 
 
 def test_the_pod_policy_sees_the_added_container(tmp_path: Path) -> None:

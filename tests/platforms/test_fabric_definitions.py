@@ -11,8 +11,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network import rules
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network import change_rules, rules
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
@@ -26,6 +25,10 @@ from tests.platforms.networks import fabric
 
 CHANNELS = [{"name": "trade"}, {"name": "audit", "participants": ["carrier"]}]
 PRICES = {"name": "prices", "organizations": ["carrier"]}
+
+
+def list_effects(past, wanted):
+    return tuple(effect for effect in change_rules.list_effects(past, wanted) if effect.is_guarded)
 
 
 def network(**fields: Any) -> Network:

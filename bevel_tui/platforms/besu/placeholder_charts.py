@@ -6,6 +6,7 @@ Names, hooks and inputs are those in hyperledger-besu/charts of Bevel v1.3.0.
 
 from __future__ import annotations
 
+import hashlib
 import json
 
 from bevel_tui.platforms.besu import allowlist, versions
@@ -15,7 +16,7 @@ from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.ethereum import placeholder_charts as ethereum
-from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
+from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, SETTINGS_CHECKSUM
 from bevel_tui.platforms.ethereum.placeholder_charts import (
     BESU,
     ENTER_PEERS,
@@ -94,6 +95,8 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         service["spec"]["publishNotReadyAddresses"] = True
     if allowlist.PEER_FILTER in chart.step.patches:
         node_set["spec"]["template"]["spec"]["containers"].append(allowlist.build_filter("// peer_filter.js"))
+    if SETTINGS_CHECKSUM in chart.step.patches:
+        node_set["spec"]["template"]["metadata"]["annotations"] = {"checksum/config": _hash_settings(chart, privacy)}
     objects = [
         shared_charts.storage_class(chart),
         manifest_builders.config_map(f"{name}-besu-config", namespace, {"config.toml": _config_toml(chart, privacy)}),
@@ -149,6 +152,14 @@ def _config_toml(chart: Chart, privacy: bool) -> str:
         if versions.CURRENT_OPTIONS not in chart.step.patches:
             lines.append("privacy-onchain-groups-enabled=false")
     return "\n".join(lines) + "\n"
+
+
+def _hash_settings(chart: Chart, privacy: bool) -> str:
+    """A checksum that also covers the values for the lines of config.toml that `_config_toml` leaves out."""
+    sections = ("logging", "p2p", "rpc", "ws", "graphql", "http", "metrics", "metricsPush", "permissions")
+    settings = [chart.value(f"node.besu.{section}") for section in sections]
+    text = _config_toml(chart, privacy) + json.dumps(settings, sort_keys=True, default=str)
+    return hashlib.sha256(text.encode()).hexdigest()
 
 
 def _key_script(chart: Chart, name: str) -> list[str]:

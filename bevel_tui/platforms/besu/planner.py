@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.platforms.besu import containers, placeholder_charts, versions
+from bevel_tui.platforms.besu.corrections import correct_node
 from bevel_tui.platforms.besu.genesis import GENESIS_ADDITIONS, build_additions
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
@@ -101,6 +102,12 @@ class _Planner(EthereumPlanner):
             table.ALLOWLIST: bool(self.besu.node_allowlist),
             table.CURRENT_DEFAULTS: self.network.has_current_defaults,
         }
+
+    def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:
+        step = super().node(organization, release, needs)
+        if organization.state == "existing":
+            return step
+        return correct_node(self.network, step, has_tessera=has_tessera(self.network, release))
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
         additions = build_additions(self.besu)

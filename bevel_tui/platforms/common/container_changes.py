@@ -10,14 +10,15 @@ from __future__ import annotations
 
 import copy
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from importlib import resources
 from typing import Any
 
-from bevel_tui.platforms.common.pod_policy import POD_POLICY
+from bevel_tui.platforms.common.pod_policy import POD_POLICY, list_containers
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.shell import read_script
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
@@ -34,6 +35,10 @@ COPY_CONTAINER = "copy-programs"
 PROGRAMS_FOLDER = "/usr/local/sbin"
 #: the only folder in which every user of every image can write
 TEMPORARY_FOLDER = "/tmp"  # noqa: S108 - in the container
+
+READ_ONLY_ROOT = Correction(
+    "read-only-root", "Containers that keep running can write to the file systems of their images.", is_security=True
+)
 
 _SERVERS = ("StatefulSet", "Deployment")
 _KINDS = (*_SERVERS, "Job")
@@ -55,6 +60,7 @@ class ContainerChange:
     - `folders` become empty volumes, in which any user can write.
     - `programs` are copied from `TOOLS_IMAGE` into its PATH. Only one container of a pod can have them.
     - `writes_to_working_folder`: its ``workingDir`` becomes an empty volume. Without one, it starts in /tmp.
+    - `removed_mounts` names volumes of the pod that it loses. `added_mounts` mount volumes that the pod has.
     - `is_removed`: it leaves the pod, together with the claims that no other container mounts.
     """
 
@@ -65,6 +71,8 @@ class ContainerChange:
     programs: tuple[str, ...] = ()
     writes_to_working_folder: bool = False
     readiness: Object | None = None
+    removed_mounts: tuple[str, ...] = ()
+    added_mounts: tuple[Object, ...] = ()
     is_removed: bool = False
 
     @cached_property
@@ -79,6 +87,8 @@ class ContainerChange:
             "initContainer": _build_copy_container(self.programs) if self.programs else None,
             "writesToWorkingFolder": self.writes_to_working_folder,
             "readinessProbe": self.readiness,
+            "removedMounts": list(self.removed_mounts),
+            "addedMounts": list(self.added_mounts),
             "isRemoved": self.is_removed,
         }
         return {key: value for key, value in values.items() if value}
@@ -133,6 +143,33 @@ def upgrade_containers(
     return change_containers(replace(step, patches=(*step.patches, *patches), earlier=earlier), changes)
 
 
+def correct_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange]) -> ReleaseStep:
+    """Like `change_containers`, in addition to the changes that the step has."""
+    if not changes or CONTAINER_CHANGES not in step.patches:
+        return change_containers(step, changes)
+    merged = dict(step.values["global"]["containerChanges"])
+    for key, change in changes.items():
+        own = merged.get(key, {})
+        lists = {name: own.get(name, []) + entry for name, entry in change.values.items() if isinstance(entry, list)}
+        merged[key] = {**own, **change.values, **lists}
+    return _set_global(step, "containerChanges", merged)
+
+
+def correct_root(
+    step: ReleaseStep, names: Sequence[str], changes: Mapping[str, ContainerChange] | None = None
+) -> ReleaseStep:
+    """Return a step that has container changes with the correction `READ_ONLY_ROOT` for these containers.
+
+    Each gets a /tmp of its own, and its other folders from `changes`. Jobs stay as they are.
+    """
+    corrected = _set_global(correct_containers(step, changes or {}), "readOnlyContainers", list(names))
+    return mark_correction(READ_ONLY_ROOT, step, corrected)
+
+
+def _set_global(step: ReleaseStep, key: str, value: object) -> ReleaseStep:
+    return replace(step, values={**step.values, "global": {**step.values["global"], key: value}})
+
+
 def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
     """Return an object of a placeholder chart as the patch would change it. `values` are those of its release."""
     if manifest["kind"] not in _KINDS:
@@ -157,6 +194,8 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
             pod[list_name] = kept_containers
     if copy_containers:
         pod["initContainers"] = [copy_containers[0], *(pod.get("initContainers") or ())]
+    read_only_names = values["global"].get("readOnlyContainers", ()) if changes and manifest["kind"] != "Job" else ()
+    volume_names += [_protect_root(one) for one in list_containers(pod) if one["name"] in read_only_names]
     if volume_names:
         new_volumes = [{"name": name, "emptyDir": {}} for name in dict.fromkeys(volume_names)]
         pod["volumes"] = [*(pod.get("volumes") or ()), *new_volumes]
@@ -165,6 +204,14 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
             claim for claim in claims if claim["metadata"]["name"] in mounted_names
         ]
     return changed
+
+
+def _protect_root(container: MutableObject) -> str:
+    """Make the container's root file system read-only, and return the name of the volume for its /tmp."""
+    name = f"tmp-{container['name']}"[:63].rstrip("-")
+    container["securityContext"] = {**(container.get("securityContext") or {}), "readOnlyRootFilesystem": True}
+    container["volumeMounts"] = [{"name": name, "mountPath": TEMPORARY_FOLDER}, *(container.get("volumeMounts") or ())]
+    return name
 
 
 def _change_container(container: MutableObject, change: Object) -> list[str]:
@@ -176,6 +223,10 @@ def _change_container(container: MutableObject, change: Object) -> list[str]:
         names = {variable["name"] for variable in change["env"]}
         kept_variables = [variable for variable in container.get("env") or () if variable["name"] not in names]
         container["env"] = [*kept_variables, *change["env"]]
+    if "removedMounts" in change or "addedMounts" in change:
+        own_mounts = container.get("volumeMounts") or ()
+        kept_mounts = [mount for mount in own_mounts if mount["name"] not in change.get("removedMounts", ())]
+        container["volumeMounts"] = [*kept_mounts, *change.get("addedMounts", ())]
     mounts = change.get("mounts", [])
     if change.get("writesToWorkingFolder"):
         if container.get("workingDir"):

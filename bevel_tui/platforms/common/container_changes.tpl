@@ -1,9 +1,10 @@
 {{/*
-Applies global.containerChanges to the output of a template. The argument is a list of the chart's context and that output.
+Applies global.containerChanges and global.readOnlyContainers to the output of a template. The argument is a list of the chart's context and that output.
 change_manifest in container_changes.py must give the same result.
 */}}
 {{- define "bevel-tui.containerChanges" }}
 {{- $changes := (first .).Values.global | default dict | dig "containerChanges" dict }}
+{{- $readOnlyNames := (first .).Values.global | default dict | dig "readOnlyContainers" list }}
 {{- range $text := regexSplit "(?m)^---.*$" (last .) -1 }}
   {{- $object := fromYaml $text | default dict }}
   {{- with $object.Error }}{{ fail . }}{{ end }}
@@ -34,6 +35,13 @@ change_manifest in container_changes.py must give the same result.
               {{- end }}
               {{- $_ := set $container "env" (concat $keptVariables .) }}
             {{- end }}
+            {{- if or $change.removedMounts $change.addedMounts }}
+              {{- $keptMounts := list }}
+              {{- range $container.volumeMounts }}
+                {{- if not (has .name ($change.removedMounts | default list)) }}{{ $keptMounts = append $keptMounts . }}{{ end }}
+              {{- end }}
+              {{- $_ := set $container "volumeMounts" (concat $keptMounts ($change.addedMounts | default list) | default list) }}
+            {{- end }}
             {{- $mounts := $change.mounts | default list }}
             {{- if and $change.writesToWorkingFolder $container.workingDir }}
               {{- $mounts = append $mounts (dict "name" "working-folder" "mountPath" $container.workingDir) }}
@@ -51,7 +59,15 @@ change_manifest in container_changes.py must give the same result.
       {{- if get $pod $listName }}{{ $_ := set $pod $listName $keptContainers }}{{ end }}
     {{- end }}
     {{- with $copyContainers }}
-      {{- $_ := set $pod "initContainers" (prepend ($pod.initContainers | default list) (first .)) }}
+      {{- $_ := set $pod "initContainers" (prepend ($pod.initContainers | default list) (deepCopy (first .))) }}
+    {{- end }}
+    {{- range $container := concat ($pod.initContainers | default list) $pod.containers }}
+      {{- if and (has $container.name $readOnlyNames) (ne $object.kind "Job") }}
+        {{- $name := regexReplaceAll "-+$" (print "tmp-" $container.name | trunc 63) "" }}
+        {{- $_ := set $container "securityContext" (set ($container.securityContext | default dict) "readOnlyRootFilesystem" true) }}
+        {{- $_ := set $container "volumeMounts" (prepend ($container.volumeMounts | default list) (dict "name" $name "mountPath" "/tmp")) }}
+        {{- $volumeNames = append $volumeNames $name }}
+      {{- end }}
     {{- end }}
     {{- range uniq $volumeNames }}
       {{- $_ := set $pod "volumes" (append ($pod.volumes | default list) (dict "name" . "emptyDir" dict)) }}

@@ -12,7 +12,7 @@ from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS, PRIVACY_APIS
 from bevel_tui.platforms.ethereum import rpc_interfaces
-from bevel_tui.platforms.ethereum.patch_names import KEYS_ONCE, PEER_RETRY, STOP_SIGNAL
+from bevel_tui.platforms.ethereum.patch_names import KEYS_ONCE, PEER_RETRY, SETTINGS_CHECKSUM, STOP_SIGNAL
 from bevel_tui.records.chart_files import (
     Tree,
     replace_in,
@@ -158,3 +158,11 @@ def add_peer_filter(tree: Tree) -> Tree:
     )
     tree = replace_in(tree, _NODE, r"^( +)volumes:\n", rf"\1- {container}\n\g<0>", what="the volumes of the pod")
     return _with_script(tree, "peer_filter.js")
+
+
+@define_patch(SETTINGS_CHECKSUM, "besu-node")
+def add_settings_checksum(tree: Tree) -> Tree:
+    """Replace the pod when its config.toml changes, which Besu reads only at its start. [besu-node/templates/node-statefulset.yaml]"""
+    checksum = f'{{{{ include (print $.Template.BasePath "/{Path(_CONFIG).name}") . | sha256sum }}}}'
+    annotation = rf"\1checksum/config: {checksum}\n\g<0>"
+    return replace_in(tree, _NODE, r"^( +)prometheus\.io/scrape: ", annotation, what="the annotations of the pod")

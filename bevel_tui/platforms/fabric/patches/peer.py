@@ -14,6 +14,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     GOSSIP_STATE,
     IMAGE_SETTINGS,
     NO_DOCKER,
+    NO_GRPC_LOG,
     PEER_PORTS,
 )
 from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
@@ -172,3 +173,9 @@ def replace_cli_in_place(tree: Tree) -> Tree:
         r"\g<0>  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}\n",
         what="the Deployment of the CLI",
     )
+
+
+@define_patch(NO_GRPC_LOG, "fabric-peernode")
+def remove_grpc_log(tree: Tree) -> Tree:
+    """Let gRPC log at the peer's own level instead of ``debug``. [fabric-peernode/templates/configmap.yaml]"""
+    return replace_in_templates(tree, r'(FABRIC_LOGGING_SPEC: ")grpc=debug:', r"\1", what="the debug log of gRPC")

@@ -20,6 +20,7 @@ from bevel_tui.platforms.fabric.placeholders import manifests
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
+from bevel_tui.platforms.fabric.steps.corrections import correct_release
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.patches import select_patches
@@ -197,7 +198,8 @@ class View:
         )
         if "expects" not in more:
             step = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
-        return adapt_containers(self.network, step)
+        step = adapt_containers(self.network, step)
+        return step if organization.state == "existing" else correct_release(self.network, step)
 
     def correct_metrics(self, form: EarlierForm, patches: tuple[str, ...]) -> EarlierForm:
         """The earlier form of a node, with a reason for an upgrade if the preset needs its metrics, which were off."""

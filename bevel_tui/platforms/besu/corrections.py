@@ -1,0 +1,58 @@
+"""The corrections of Besu's pods. A running release gets them with its next upgrade, a new one at once.
+
+Append new ones at the end. Besu's container keeps all keys of its node, because a deleted Secret is recovered from there.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.platforms.besu import allowlist
+from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
+from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.patch_names import SETTINGS_CHECKSUM
+from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ReleaseStep
+
+RESTART_FOR_SETTINGS = Correction(
+    "besu-restart-for-settings", "A node keeps running with its old settings after a change of its config.toml."
+)
+NEEDED_KEYS = Correction(
+    "besu-needed-keys",
+    "The filter for peers can read the key of the node's account, or Besu can read that of its transaction manager.",
+    is_security=True,
+)
+PROXY_PROBE = Correction("rpc-proxy-probe", "A pod counts as ready although its proxy for JSON-RPC does not listen.")
+
+
+def _mount_one_key(volume: str, folder: str, key: str) -> ContainerChange:
+    mount = {"name": volume, "mountPath": f"{folder}/{key}", "subPath": key, "readOnly": True}
+    return ContainerChange(removed_mounts=(volume,), added_mounts=(mount,))
+
+
+def correct_node(network: Network, step: ReleaseStep, *, has_tessera: bool) -> ReleaseStep:
+    """Return the release of a node that bevel-tui has deployed, with its corrections."""
+    besu = f"{step.release}-besu"
+    step = mark_correction(RESTART_FOR_SETTINGS, step, replace(step, patches=(*step.patches, SETTINGS_CHECKSUM)))
+    with_own_keys = {besu: _mount_one_key("tessera-keys", "/tessera", "tm.pub")} if has_tessera else {}
+    if allowlist.PEER_FILTER in step.patches:
+        with_own_keys[allowlist.CONTAINER] = _mount_one_key("besu-keys", "/keys", "nodekey")
+    step = mark_correction(NEEDED_KEYS, step, correct_containers(step, with_own_keys))
+    if (
+        not network.has_current_defaults
+    ):  # its pods have no DNS name until they are ready, and may write wherever root can
+        return step
+    step = mark_correction(PROXY_PROBE, step, correct_containers(step, _probe_proxy(step)))
+    return correct_root(step, (besu, allowlist.CONTAINER))
+
+
+def _probe_proxy(step: ReleaseStep) -> dict[str, ContainerChange]:
+    if rpc_interfaces.TOKEN_PROXY in step.patches:
+        port = rpc_interfaces.TOKEN_PORT
+    elif rpc_interfaces.RPC_PROXY in step.patches:
+        port = rpc_interfaces.ADMINISTRATION_PORT
+    else:
+        return {}
+    probe = {"tcpSocket": {"port": port}, "periodSeconds": 2, "timeoutSeconds": 5, "failureThreshold": 15}
+    return {rpc_interfaces.CONTAINER: ContainerChange(readiness=probe)}

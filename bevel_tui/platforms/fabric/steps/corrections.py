@@ -1,0 +1,99 @@
+"""The corrections of Fabric's pods. A running release gets them with its next upgrade, a new one at once.
+
+They leave the Jobs of a release as they are, because an upgrade runs a changed Job again. Append new ones at the end.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.platforms.common.container_changes import (
+    COPY_CONTAINER,
+    ContainerChange,
+    correct_containers,
+    correct_root,
+)
+from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
+from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, SERVER_READINESS
+from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
+from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ReleaseStep
+
+NEEDED_KEYS = Correction(
+    "fabric-needed-keys", "CouchDB or the gRPC-Web proxy can read the key with which its node signs.", is_security=True
+)
+QUIET_LOGS = Correction("fabric-quiet-logs", "Peers log every gRPC event at level debug, and so does the CLI.")
+COUCHDB_MEMORY = Correction(
+    "couchdb-open-files",
+    "CouchDB reserves up to 1.5 GiB of memory on nodes that do not limit open files, such as kind's.",
+)
+COUCHDB_PROBE = Correction("couchdb-probe", "A pod can count as ready although its CouchDB does not listen.")
+SERVER_PROBE = Correction(
+    "chaincode-server-probe", "A chaincode's image that does not listen replaces the server that works."
+)
+
+_CA, _ORDERER, _PEER = "fabric-ca-server", "fabric-orderernode", "fabric-peernode"
+_CONSOLE, _SERVER = "fabric-operations-console", "fabric-external-chaincode"
+
+_WITHOUT_KEYS = ContainerChange(removed_mounts=("certificates",))
+_WITH_TLS_KEY = replace(
+    _WITHOUT_KEYS,
+    added_mounts=({"name": "certificates", "mountPath": "/certs/tls", "subPath": "tls", "readOnly": True},),
+)
+#: Erlang sizes its table of files and sockets by the limit of open files, unless it gets this option [erts: erl_cmd, +Q]
+_BOUNDED = ContainerChange(env={"ERL_FLAGS": "+Q 65536"})
+#: CouchDB may listen on loopback only, which the kubelet cannot reach. It would log each HTTP request
+_PROBED = ContainerChange(
+    readiness={
+        "exec": {"command": ["bash", "-c", ": </dev/tcp/127.0.0.1/5984"]},
+        "periodSeconds": 3,
+        "timeoutSeconds": 5,
+        "failureThreshold": 10,
+    }
+)
+#: The console writes to its home, and nothing is known about gRPC-Web's image and those of chaincodes.
+_READ_ONLY = {
+    _CA: (COPY_CONTAINER, "ca-certs-init", SETTING_CONTAINER, "ca"),
+    _ORDERER: ("certificates-init", "fabric-orderer"),
+    _PEER: ("certificates-init", "couchdb", "cli"),
+    _CONSOLE: ("couchdb", "configtxlator"),
+}
+#: the only folder outside its volume to which CouchDB writes [couchdb-docker: 3.4.3/Dockerfile]
+_COUCHDB_SETTINGS = ContainerChange(folders=("/opt/couchdb/etc/local.d",))
+
+
+def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Return the release of an organization that bevel-tui has deployed, with the corrections of its chart."""
+    if step.chart == _SERVER:
+        return mark_correction(SERVER_PROBE, step, _add_patch(step, SERVER_READINESS))
+    if step.chart not in _READ_ONLY:
+        return step
+    has_couchdb = step.chart == _CONSOLE or (step.chart == _PEER and images.read_state_database(network) != "leveldb")
+    if step.chart in (_ORDERER, _PEER):
+        without_keys = {"couchdb": _WITHOUT_KEYS} if has_couchdb else {}
+        with_tls_key = {"grpc-web": _WITH_TLS_KEY} if has_grpc_web(network) else {}
+        step = mark_correction(NEEDED_KEYS, step, correct_containers(step, without_keys | with_tls_key))
+    if step.chart == _PEER:
+        cli = {"cli": ContainerChange(env={"FABRIC_LOGGING_SPEC": "info"})} if step.values["peer"]["cliEnabled"] else {}
+        step = mark_correction(QUIET_LOGS, step, correct_containers(_add_patch(step, NO_GRPC_LOG), cli))
+    if has_couchdb:
+        step = mark_correction(COUCHDB_MEMORY, step, correct_containers(step, {"couchdb": _BOUNDED}))
+    if not network.has_current_defaults:  # its pods have no probes, and may write wherever root can
+        return step
+    if has_couchdb:
+        step = mark_correction(COUCHDB_PROBE, step, correct_containers(step, {"couchdb": _PROBED}))
+    return _correct_root(network, step, has_couchdb=has_couchdb)
+
+
+def _correct_root(network: Network, step: ReleaseStep, *, has_couchdb: bool) -> ReleaseStep:
+    names = (*_READ_ONLY[step.chart], *([step.release] if step.chart == _PEER else []))
+    # Bevel's image of CouchDB changes its own files, and so does the makers' if it runs as root beside the Docker socket
+    if step.chart == _PEER and not (images.has_makers_nodes(network) and NO_DOCKER in step.patches):
+        return correct_root(step, [name for name in names if name != "couchdb"])
+    return correct_root(step, names, {"couchdb": _COUCHDB_SETTINGS} if has_couchdb else {})
+
+
+def _add_patch(step: ReleaseStep, name: str) -> ReleaseStep:
+    return step if name in step.patches else replace(step, patches=(*step.patches, name))
