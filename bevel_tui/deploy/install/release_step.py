@@ -15,11 +15,12 @@ from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.decide.repair_table import TABLE, hooks_of
 from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
-from bevel_tui.deploy.install.node_upgrade_order import wait_for_clients, wait_for_consensus
+from bevel_tui.deploy.install.node_turns import wait_for_turn
 from bevel_tui.deploy.install.release_milestones import ReleaseParts
 from bevel_tui.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.deploy.install.returning_validators import take_ledger
 from bevel_tui.deploy.install.terminating_objects import wait_for_deleted_objects
+from bevel_tui.deploy.install.wait_for_return import wait_for_return
 from bevel_tui.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.deploy.losses import gateway_users
 from bevel_tui.deploy.run.run_context import RunContext
@@ -78,8 +79,8 @@ async def _install(
     """Let Helm install, upgrade or repair the release. Return None if it succeeds, else the result of the step."""
     if not await wait_for_names(ctx, step):
         return Result("cancelled", "stopped while waiting for names to resolve inside the cluster")
-    if not await wait_for_clients(ctx, step):
-        return Result("cancelled", "stopped while clients returned to another peer")
+    if (unfinished := await wait_for_turn(ctx, step)) is not None:
+        return unfinished
     hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
     ctx.effects.changed.add(step.id)
     await wait_for_deleted_objects(ctx, step, waiting, repaired=decision.action == "repair")
@@ -109,7 +110,7 @@ async def _wait_until_ready(ctx: RunContext, step: ReleaseStep, decision: Decisi
     """Wait for the release's objects, and for consensus if its node is changed in turn with others."""
     verdict = await waiting.until()
     if verdict.ready and decision.action != "none" and step.id in ctx.schedule.in_turn:
-        verdict = await wait_for_consensus(ctx, step, waiting)
+        verdict = await wait_for_return(ctx, step, waiting)
     if verdict.cause is not None:
         finding = waiting.named(verdict.cause)
         return Result("failed", finding.cause, finding.remedy)

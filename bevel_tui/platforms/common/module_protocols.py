@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import Installed, Past
     from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
-    from bevel_tui.records.chart_files import Tree
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -40,7 +39,6 @@ Part = Literal[
     "history",
     "simulation",
     "simulated_services",
-    "chart_patches",
     "early_starts",
     "keys",
     "connection",
@@ -276,13 +274,6 @@ class Adoption(Protocol):
         Raises ValueError with a sentence for users if a preset cannot describe the network.
         """
         ...
-
-
-class ChartPatches(Protocol):
-    """Module `chart_patches`: corrections of Bevel's charts, which are applied to a private copy."""
-
-    #: by the names in release steps
-    PATCHES: Mapping[str, Callable[[Tree], Tree]]
 
 
 class Charts(Protocol):

@@ -197,6 +197,8 @@ def _apply_rule(workload: MutableObject, rule: Object, kept_image: str) -> None:
     if metadata:
         template["metadata"] = metadata
     pod.update(rule.get("spec", {}))
+    if "replicas" in rule and workload["kind"] == "Deployment":
+        workload["spec"]["replicas"] = rule["replicas"]
     if "pullSecret" in rule:
         others = [
             one for one in pod.get("imagePullSecrets") or () if one.get("name") not in (None, "", rule["pullSecret"])

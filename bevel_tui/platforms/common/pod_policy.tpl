@@ -77,6 +77,7 @@ Objects that the policy does not change keep their text. change_manifest in pod_
 {{- end }}
 {{- if $metadata }}{{ $_ := set $workload.spec.template "metadata" $metadata }}{{ end }}
 {{- range $key, $value := $rule.spec }}{{ $_ := set $pod $key $value }}{{ end }}
+{{- if and $rule.replicas (eq $workload.kind "Deployment") }}{{ $_ := set $workload.spec "replicas" (int $rule.replicas) }}{{ end }}
 {{- if $rule.pullSecret }}
   {{- $secrets := list (dict "name" $rule.pullSecret) }}
   {{- range $pod.imagePullSecrets }}
