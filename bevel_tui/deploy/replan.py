@@ -13,7 +13,7 @@ from typing import Any, cast
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.other_networks import Planner, find_other_networks
-from bevel_tui.clusters.state.shared_gateways import join_shared_releases, refuse_shared_domains
+from bevel_tui.clusters.state.shared_gateways import join_shared_releases, refuse_shared_domains, refuse_taken_ports
 from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.losses import lost_organization_keys, network_state
@@ -133,6 +133,8 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
         own_names = {organization.name for organization in run.network.organizations if organization.managed}
         history.new_state = history.new_state.with_exposure(own_names, "closed")
     plan = planner(run.network, history.new_state)
+    if run.command == "deploy" and not any(stored.inventory for stored in history.config_maps.values()):
+        refuse_taken_ports(plan.steps, former_state.ports, run.shared)
     run.adopt(_join_other_networks(run, plan, former_plan.steps))
 
     rebuilt_names: set[str] | None = None  # all
@@ -155,7 +157,7 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
 
 def _read_tried_network(run: Run, past: Past) -> Network | None:
     """Return the preset of an incomplete run that was to remove something. `past.applied` is then the one before it."""
-    inventories = (stored.inventory for stored in run.history.config_maps.values())
+    inventories = (stored.last_inventory for stored in run.history.config_maps.values())
     data = next((data for data in inventories if recorded_state.LEAVING_KEY in data), None)
     if data is None:
         return None
