@@ -69,7 +69,7 @@ _CONSENT = (
     WayOut(Cost.NOTHING, "Undo the change in the preset."),
     WayOut(Cost.DATA, "If the change is intended, add: {flags}"),
 )
-_RESTORE = "bevel-tui restore FILE --key KEY-FILE --context {context}"
+_RESTORE = "bevel-tui restore FILE --key KEY-FILE --context {context}{kubeconfig}"
 _NO_BACKUP = "Only if no backup of {organization} exists:"
 _NEW_KEYS = "a deployment would create new keys, which the ledger does not accept"
 _READMIT = WayOut(Cost.DATA, f"{_NO_BACKUP} remove {{organization}} from the preset, deploy, and add it again.")
@@ -467,7 +467,7 @@ class Verdict:
         flags = " ".join(f"--allow-destructive {name}" for name in permissions or (change.permission,))
         users = ", ".join(change.users[:5]) + (f" and {len(change.users) - 5} more" if len(change.users) > 5 else "")
         texts = {name: getattr(change, name) for name in ("subject", "cluster", "namespace", "organization", "owner")}
-        return template.format_map({**texts, "users": users, "flags": flags, **change.words})
+        return template.format_map({**texts, "users": users, "flags": flags, "kubeconfig": "", **change.words})
 
 
 def judge(changes: Iterable[IrreversibleChange], allowed: Collection[str] = ()) -> tuple[Verdict, ...]:

@@ -195,6 +195,7 @@ async def _examine_organization(
     permission = GENESIS if (is_listed or is_in_genesis(past, name)) and not in_vault else name
     is_name_taken = record.keeps_names and _has_same_subject(past, organization)
 
+    kubeconfig = f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
     is_dispensable = record.members_in_genesis and permission == GENESIS and not is_founder
 
     def describe(subject: str, lack: str, permission: str) -> IrreversibleChange:
@@ -210,7 +211,12 @@ async def _examine_organization(
             is_in_vault=in_vault,
             is_dispensable=is_dispensable,
             is_removable=is_dispensable and _can_be_removed(past, name),
-            words={"network": run.network.name, "context": quoted(access.context), "lack": lack},
+            words={
+                "network": run.network.name,
+                "context": quoted(access.context),
+                "lack": lack,
+                "kubeconfig": kubeconfig,
+            },
         )
 
     if not await has_keys(access, namespace, name, steps):
