@@ -55,10 +55,10 @@ async def lift_budgets(run: Run) -> None:
     """Change the run's final plan."""
     lifted_steps: dict[str, ReleaseStep] = {}
     for step in run.plan.steps:
-        if isinstance(step, ReleaseStep) and step.chart == policy_chart.NAME and "budget" in step.values:
+        if isinstance(step, ReleaseStep) and policy_chart.has_budget(step):
             is_stated = run.network.pods.disruption_budget or run.network.cluster(step.cluster).pods.disruption_budget
             if step.managed and not is_stated and await _find_only_node(run, step.cluster):
-                lifted_steps[step.id] = policy_chart.lift_budget(step)
+                lifted_steps[step.id] = policy_chart.lift_budgets(step)
     if lifted_steps:
         run.adopt(
             replace(cast("Any", run.plan), steps=tuple(lifted_steps.get(step.id, step) for step in run.plan.steps))

@@ -46,6 +46,7 @@ from bevel_tui.platforms.common.manifest_builders import (
     role_binding,
     service_account,
 )
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
@@ -54,6 +55,14 @@ NAMESPACE, RELEASE = "ingress-controller", "haproxy"
 #: fullnameOverride in Bevel's values; without it all objects would be named haproxy-haproxy-ingress
 NAME = "haproxy-ingress"
 SERVICE = ObjectRef("v1", "Service", NAME, NAMESPACE)
+
+#: After a reload, HAProxy's former process serves its open connections for this long (hard-stop-after). Any Ingress in the
+#: cluster causes a reload, and the streams of Raft, gossip and block listeners never end. Without a limit, the processes
+#: of long-lived clients would fill the pod's memory.
+_STREAM_LIFETIME = "24h"
+_LONGER_STREAMS = Correction(
+    "gateway-streams", "Any change of an Ingress closes all connections through the gateway ten minutes later."
+)
 
 behaviours: dict[str, ChartBehaviour] = {
     HAPROXY.name: describe_pods(
@@ -108,6 +117,10 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
             _describe_earlier_form(release, {"image", "readinessProbe", "publishService", "extraArgs"}, _CORRECTION),
         )
         release = replace(release, earlier=earlier)
+    controller = {**release.values["controller"], "config": {"timeout-stop": _STREAM_LIFETIME}}
+    release = mark_correction(
+        _LONGER_STREAMS, release, replace(release, values={**release.values, "controller": controller})
+    )
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
     return (namespace, release, *closing_steps(network, cluster, exposed, service=SERVICE, ready=(release.id,)))
 
@@ -189,7 +202,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     ports += [(f"https-{p['port']}", p["port"], p["targetPort"]) for p in service["httpsPorts"]]
     objects: list[MutableObject] = [
         service_account(NAME, namespace),
-        config_map(NAME, namespace, {"healthz-port": "10253", "stats-port": "1936"}),
+        config_map(NAME, namespace, {"healthz-port": "10253", "stats-port": "1936", **controller.get("config", {})}),
         cluster_role(
             NAME,
             [

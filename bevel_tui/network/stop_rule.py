@@ -101,9 +101,9 @@ def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> 
     return f"{join_names(names)} {pause} while {join_names(nodes)} {restart}"
 
 
-def join_names(names: Sequence[object]) -> str:
+def join_names(names: Sequence[object], conjunction: str = "and") -> str:
     """``a, b and c``."""
-    return " and ".join(filter(None, (", ".join(map(str, names[:-1])), str(names[-1]))))
+    return f" {conjunction} ".join(filter(None, (", ".join(map(str, names[:-1])), str(names[-1]))))
 
 
 def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:

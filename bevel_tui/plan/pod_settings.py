@@ -7,11 +7,13 @@ values and patches unless `pods` says something about its pods. So a running net
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cache, partial
 from typing import Any
 
+from bevel_tui.network.fatal_losses import has_second_server
+from bevel_tui.plan.node_failure import add_second_server, spread_pods
 from bevel_tui.plan.stated_values import add_stated_values
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, NODE_ROLE, POD_POLICY, WORKLOADS
@@ -37,6 +39,8 @@ Rule = dict[str, Any]
 
 #: roles whose charts are not Bevel's. They run in their own namespaces, as the users that their makers chose
 GATEWAY_ROLES = ("gateway", "external-dns")
+#: roles whose pods stand in for each other
+_SPREAD_ROLES = ("orderer", "peer", "chaincode", "validator", "member")
 #: the user and group of all restricted pods
 _USER = 1000
 
@@ -81,6 +85,8 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
         has_manager = role == "member" and any(item.ref.name.startswith(MANAGER_PREFIX) for item in step.expects)
         rules = (list_rules if step.decided is None else list_stated_rules)(step.cluster, role, has_manager)
         changed_step = _add_rules(step, rules) if rules else step
+        if step.decided is None:
+            changed_step = _prepare_for_node_failure(network, changed_step, role, kinds)
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
             changed_step = add_stated_values(changed_step, role, find_settings(step.cluster, role).values)
         if role in GATEWAY_ROLES and (secret := _plan_pull_secret(network, step, rules)):
@@ -88,6 +94,18 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
             changed_step = replace(changed_step, needs=(*step.needs, secret.id))
         changed_steps.append(changed_step)
     return [*pull_secrets.values(), *changed_steps]
+
+
+def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role, kinds: Container[str]) -> ReleaseStep:
+    """Spread the pods that have stand-ins. A gateway that is a DaemonSet runs on every Kubernetes node already."""
+    defaults = platform(network.platform.type).pod_defaults
+    is_replicated_gateway = step.id == gateway_ready_id(step.cluster) and "Deployment" in kinds
+    if defaults is None or not network.has_current_defaults or not (role in _SPREAD_ROLES or is_replicated_gateway):
+        return step
+    step = spread_pods(step, role, is_voter=role == defaults.voters[0])
+    if role == "chaincode":
+        return add_second_server(step, is_small=not has_second_server(network, step.cluster))
+    return step
 
 
 def apply_to_job(network: Network, cluster: str, job: Object, *, as_node: bool = False) -> MutableObject:
@@ -264,7 +282,7 @@ def _build_security(network: Network, cluster: str) -> dict[str, Any]:
 
 
 def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, Any] | None:
-    """The label of a node's pod, and its spread. The spread is a preference, so that small clusters take all pods."""
+    """The label of a node's pod, and its spread without the correction in `node_failure`."""
     labels = {NODE_ROLE: role}
     if has_restricted_pods(network):
         constraints = [

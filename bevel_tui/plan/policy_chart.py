@@ -1,16 +1,17 @@
-"""A chart of bevel-tui with the NetworkPolicy and the PodDisruptionBudget of an organization.
+"""A chart of bevel-tui with the NetworkPolicy and the PodDisruptionBudgets of an organization.
 
-Both select pods by the label that the pod policy gives to nodes, so they leave other pods of the namespace alone. They
-have their own release, so that a new member or client restarts no node. There is only one budget, because Kubernetes
-refuses to evict a pod that two budgets select.
+All select pods by the label that the pod policy gives to nodes, so they leave other pods of the namespace alone. They
+have their own release, so that a new member or client restarts no node. The budgets do not overlap, because Kubernetes
+refuses to evict a pod that two of them select.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from bevel_tui.plan.node_failure import SERVER_LABEL
 from bevel_tui.plan.pod_settings import is_enabled
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.monitoring import monitoring_chart
@@ -19,6 +20,7 @@ from bevel_tui.platforms.common.pod_policy import NODE_ROLE
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import describe_pods
@@ -26,6 +28,10 @@ from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
 
 NAME, VERSION = "ledger-policies", "1.0.0"
 behaviours = {NAME: describe_pods(VERSION)}
+
+_MORE_BUDGETS = Correction(
+    "more-budgets", "A drain can stop all peers, members or chaincode servers of an organization at once."
+)
 
 #: on the pods that bevel-tui starts itself
 _NETWORK_LABEL = "bevel-tui.dev/network"
@@ -38,7 +44,8 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
     if defaults is None:
         return
     voter_role, fewest_nodes = defaults.voters
-    voter_ids = {step_id for step_id, role in find_roles(network).items() if role == voter_role}
+    roles = find_roles(network)
+    voter_ids = {step_id for step_id, role in roles.items() if role == voter_role}
     gateways = {step.cluster: str(step.service.namespace) for step in steps if isinstance(step, AddressStep)}
     releases: dict[str | None, list[ReleaseStep]] = {}
     for step in steps:
@@ -54,12 +61,36 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
             # Each node is its own StatefulSet, so `maxUnavailable` would not count a node whose pod does not exist.
             values["budget"] = {"role": voter_role, "minAvailable": voter_count - 1}
         if values and organization.state == "new":
-            yield _build_step(network, organization, values)
+            step = _build_step(network, organization, values)
+            budgets = _list_budgets(own_releases, roles) if is_enabled(network, cluster, "disruption_budget") else {}
+            corrected = _build_step(network, organization, {**values, "budgets": budgets}) if budgets else step
+            yield mark_correction(_MORE_BUDGETS, step, corrected)
 
 
-def lift_budget(step: ReleaseStep) -> ReleaseStep:
-    """Return the release with a budget that permits every eviction."""
-    return replace(step, values={**step.values, "budget": {**step.values["budget"], "minAvailable": 0}})
+def _list_budgets(releases: Sequence[ReleaseStep], roles: Mapping[str, str]) -> dict[str, Object]:
+    """The budgets besides that of the voters, by name. An organization's only peer or member has none."""
+    budgets: dict[str, Object] = {}
+    for role in ("peer", "member"):
+        if (count := sum(roles.get(step.id) == role for step in releases)) > 1:
+            budgets[f"{role}s"] = {"minAvailable": count - 1, "selector": {"matchLabels": {NODE_ROLE: role}}}
+    for step in releases:
+        if roles.get(step.id) == "chaincode" and any(item.ref.kind == "Deployment" for item in step.expects):
+            budgets[step.release] = {"maxUnavailable": 1, "selector": {"matchLabels": {SERVER_LABEL: step.release}}}
+    return budgets
+
+
+def has_budget(step: ReleaseStep) -> bool:
+    """Whether a release has a budget that can block a drain."""
+    return step.chart == NAME and ("budget" in step.values or "budgets" in step.values)
+
+
+def lift_budgets(step: ReleaseStep) -> ReleaseStep:
+    """Return the release with only the voters' budget, which then permits every eviction."""
+    values = {key: value for key, value in step.values.items() if key != "budgets"}
+    if "budget" in values:
+        values["budget"] = {**values["budget"], "minAvailable": 0}
+    lifted = replace(step, values=values, corrections=())
+    return replace(lifted, expects=release_steps.expected_objects(manifests(lifted)))
 
 
 def _build_step(network: Network, organization: Organization, values: dict[str, Any]) -> ReleaseStep:
@@ -137,12 +168,18 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         objects.append(
             {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": policy}
         )
-    if "budget" in step.values:
-        budget = {
-            "selector": {"matchLabels": {NODE_ROLE: step.values["budget"]["role"]}},
-            "minAvailable": step.values["budget"]["minAvailable"],
-            # a node that is not ready is no part of the quorum, and must not block a drain
-            "unhealthyPodEvictionPolicy": "AlwaysAllow",
-        }
-        objects.append({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": budget})
+    budgets = {f"{NAME}-{name}": budget for name, budget in sorted(step.values.get("budgets", {}).items())}
+    if voters := step.values.get("budget"):
+        selector = {"matchLabels": {NODE_ROLE: voters["role"]}}
+        budgets = {NAME: {"selector": selector, "minAvailable": voters["minAvailable"]}, **budgets}
+    for name, budget in budgets.items():
+        objects.append(
+            {
+                "apiVersion": "policy/v1",
+                "kind": "PodDisruptionBudget",
+                "metadata": {**metadata, "name": name},
+                # a node that is not ready is no part of the quorum, and must not block a drain
+                "spec": {**budget, "unhealthyPodEvictionPolicy": "AlwaysAllow"},
+            }
+        )
     return tuple(objects)

@@ -16,7 +16,7 @@ from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.steps import ReleaseStep
 
 #: planned values on which nothing relies
-_FREE = frozenset({"logLevel", "replicaCount", "readinessProbe", "healthCheck"})
+_FREE = frozenset({"logLevel", "replicaCount", "readinessProbe", "healthCheck", "timeout-stop"})
 
 
 def add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, Any]) -> ReleaseStep:

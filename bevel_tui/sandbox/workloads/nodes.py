@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Mapping
 from decimal import Decimal
 
 from bevel_tui.kube.client import ApiError
-from bevel_tui.records.objects import Object, get_labels, get_status
+from bevel_tui.records.objects import Object, get_labels, get_name, get_status
 from bevel_tui.records.quantities import quantity
 from bevel_tui.sandbox.clock import moment, timestamp
 from bevel_tui.sandbox.workloads.api_writes import Hands
@@ -117,8 +118,11 @@ def assigned_node(pod: Object) -> str | None:
     return None
 
 
-def find_node(view: View, pod: Object) -> tuple[str | None, str]:
-    """The node for a pod, or None and the scheduler's message with the reason."""
+def find_node(view: View, pod: Object, chosen: Mapping[str, str]) -> tuple[str | None, str]:
+    """The node for a pod, or None and the scheduler's message with the reason.
+
+    `chosen` has the nodes of earlier pods by uid, because the view shows a binding only later.
+    """
     namespace = pod["metadata"]["namespace"]
     for name in claim_names(pod):
         claim = view.get("PersistentVolumeClaim", namespace, name)
@@ -131,7 +135,7 @@ def find_node(view: View, pod: Object) -> tuple[str | None, str]:
         if get_status(claim).get("phase") != "Bound":
             return None, _no_node_message(total, "pod has unbound immediate PersistentVolumeClaims")
     reasons: dict[str, int] = {}
-    best: tuple[int, str] | None = None
+    best: tuple[tuple[int, int], str] | None = None
     pod_requests = sum_requests(pod)
     selector, ports, only = pod["spec"].get("nodeSelector") or {}, host_ports(pod), assigned_node(pod)
     for node in nodes:
@@ -154,11 +158,41 @@ def find_node(view: View, pod: Object) -> tuple[str | None, str]:
                     break
         if reason:
             reasons[reason] = reasons.get(reason, 0) + 1
-        elif best is None or len(here) < best[0]:
-            best = (len(here), name)
+        else:
+            rank = (_weigh_neighbours(view, pod, node, chosen), len(here))
+            if best is None or rank < best[0]:
+                best = (rank, name)
     if best:
         return best[1], ""
     return None, _no_node_message(total, ", ".join(f"{count} {reason}" for reason, count in reasons.items()))
+
+
+def _weigh_neighbours(view: View, pod: Object, node: Object, chosen: Mapping[str, str]) -> int:
+    """How much a pod's soft spread constraints and preferred anti-affinities speak against a node.
+
+    The constraints are ignored on a node that lacks any of their keys [kubernetes: plugins/podtopologyspread/scoring.go].
+    """
+    labels, spec = get_labels(node), pod["spec"]
+    constraints = [
+        one for one in spec.get("topologySpreadConstraints") or () if one["whenUnsatisfiable"] == "ScheduleAnyway"
+    ]
+    terms = [(100, one) for one in constraints] if all(one["topologyKey"] in labels for one in constraints) else []
+    anti_affinity = (spec.get("affinity") or {}).get("podAntiAffinity") or {}
+    for preference in anti_affinity.get("preferredDuringSchedulingIgnoredDuringExecution") or ():
+        terms.append((preference["weight"], preference["podAffinityTerm"]))
+    total = 0
+    for weight, term in terms:
+        key, wanted_labels = term["topologyKey"], (term.get("labelSelector") or {}).get("matchLabels") or {}
+        near = {
+            get_name(other) for other in view.all("Node") if key in labels and get_labels(other).get(key) == labels[key]
+        }
+        total += weight * sum(
+            (other["spec"].get("nodeName") or chosen.get(other["metadata"]["uid"])) in near
+            and ("namespaceSelector" in term or other["metadata"]["namespace"] == pod["metadata"]["namespace"])
+            and wanted_labels.items() <= get_labels(other).items()
+            for other in view.all("Pod")
+        )
+    return total
 
 
 def _no_node_message(total: int, reason: str) -> str:

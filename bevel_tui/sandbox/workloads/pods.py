@@ -166,7 +166,9 @@ class PodRun:
 
             def answer() -> tuple[str | None, str] | None:
                 """A node, or the reason why there is none if it has changed."""
-                node, reason = find_node(view, self.pod)
+                node, reason = find_node(view, self.pod, self.site.chosen_nodes)
+                if node:
+                    self.site.chosen_nodes[self.pod["metadata"]["uid"]] = node
                 return (node, reason) if node or reason != last_reason else None
 
             while True:

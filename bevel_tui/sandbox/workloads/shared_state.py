@@ -65,6 +65,8 @@ class Site:
     hands: Hands
     logs: LogSink
     errands: Errands = field(default_factory=Errands)
+    #: the scheduler's decisions, by the uid of a pod
+    chosen_nodes: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)

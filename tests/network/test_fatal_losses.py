@@ -1,0 +1,43 @@
+"""What a network cannot survive."""
+
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.fatal_losses import Host, describe_weak_points, list_fatal_losses
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from tests.network.documents import change, network
+from tests.network.test_stop_rule import besu, fabric
+
+
+def list_losses(document, places):
+    """`places` has a word for each node, with a letter for the host of each pod; "-": down, "?": not visible."""
+    whole = network(document)
+    hosts = {
+        node: [Host("east", letter) for letter in place.strip("?")]
+        for node, place in zip(list_ledger_nodes(whole), places.split(), strict=True)
+        if place != "-"
+    }
+    return [str(loss).removeprefix("the loss of node ") for loss in list_fatal_losses(list_services(whole), hosts)]
+
+
+def test_only_nodes_with_too_many_pods_are_fatal():
+    assert list_losses(fabric(2), "a b c  a b  bc") == []
+    assert list_losses(fabric(2), "a a c  a b  bc") == ["a in cluster east stops channel allchannel"]
+    assert list_losses(fabric(2), "a b c  a b  cc") == [
+        "c in cluster east stops chaincode assets on channel allchannel"
+    ]
+
+
+def test_down_voters_count_as_lost_and_unseen_ones_not():
+    assert list_losses(fabric(2), "a ? ?  a b  bc") == []
+    assert list_losses(fabric(2), "a ? -  a b  bc") == ["a in cluster east stops channel allchannel"]
+    assert list_losses(fabric(2), "a - -  a b  bc") == []
+
+
+def describe(document):
+    return list(describe_weak_points(resolve_defaults(network(document))))
+
+
+def test_a_plan_names_single_nodes_and_needed_hosts():
+    assert describe(besu(1)) == ["the loss of validator-1 of supplychain stops the ledger"]
+    assert describe(besu(4)) == ["with fewer than 4 Kubernetes nodes in cluster east, the loss of one stops the ledger"]
+    assert describe(fabric(2, 1))[0] == "the loss of peer0 of b stops chaincode assets on channel allchannel"
+    assert "cc-assets of a or cc-assets of b" in describe(change(fabric(2, 2), ("pods.size", "small")))[0]
