@@ -21,6 +21,7 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
     """
     if running is not None and running.platform.type != network.platform.type:
         running = founding = None  # another ledger, which `change_rules` refuses
+    network = _choose_shipped_settings(network, running)
     if network.defaults is not None:
         defaults = network.defaults
     elif running is not None:
@@ -45,6 +46,19 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
     return resolved if founding is None else resolved.founded_with(founding.defaults or BEVEL_DEFAULTS)
 
 
+def _choose_shipped_settings(network: Network, running: Network | None) -> Network:
+    """A shipped preset gives a running network the settings that it has gained only if that has them already."""
+    earlier = network.earlier_settings
+    if earlier is None:
+        return network
+    kept = {
+        name: value
+        for name, value in earlier
+        if running is not None and getattr(network.platform, name) not in (value, getattr(running.platform, name))
+    }
+    return network.model_copy(update={"platform": network.platform.model_copy(update=kept)}).with_earlier_settings(None)
+
+
 def with_small_size(network: Network, names: Container[str]) -> Network:
     """Return the network with the size ``small`` in those of these clusters that state no size."""
     clusters = tuple(
@@ -67,4 +81,6 @@ def assume_running(network: Network) -> Network:
 
     This is the meaning of a record, and the safe one if nobody knows whether the network runs.
     """
+    if network.defaults is None and network.earlier_settings is not None:
+        network = network.model_copy(update={"platform": network.earlier_settings})
     return resolve_defaults(network.model_copy(update={"defaults": network.defaults or BEVEL_DEFAULTS}))

@@ -1,4 +1,8 @@
-"""The presets of the package: ``bevel_tui/presets`` in the wheel, the top level in a checkout."""
+"""The presets of the package: ``bevel_tui/presets`` in the wheel, the top level in a checkout.
+
+A network can run from a shipped preset by its name. So a setting that a preset gains later is marked in its file, and
+a running network gets it only if it has it already (`network.defaults`).
+"""
 
 from __future__ import annotations
 
@@ -7,6 +11,8 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 
 SUFFIXES = (".yaml", ".yml")
+#: the comment of a line that earlier versions did not ship
+_MARK = "# for new networks"
 
 
 def _find_folders() -> list[Traversable | Path]:
@@ -40,6 +46,11 @@ def read(name: str) -> bytes | None:
         if entry.is_file():
             return entry.read_bytes()
     return None
+
+
+def remove_new_settings(text: str) -> str:
+    """The text of a shipped preset as it applies to networks that earlier versions deployed."""
+    return "".join(line for line in text.splitlines(keepends=True) if _MARK not in line)
 
 
 def about(name: str) -> str:

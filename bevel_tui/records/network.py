@@ -10,6 +10,7 @@ document, which include these fields; code of platforms needs only the types in 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import Annotated, Any, Final, Literal, Self, TypeVar
 
 from pydantic import ConfigDict, Field, PrivateAttr, SerializerFunctionWrapHandler, model_serializer, model_validator
@@ -372,6 +373,13 @@ class Organization(Model):
         return stated_roles if stated_roles is not None else roles()
 
 
+@dataclass(frozen=True, slots=True)
+class _EarlierSettings:
+    """A shipped preset stays equal to a copy of its file."""
+
+    platform: PlatformSettings | None = field(default=None, compare=False)
+
+
 class Network(Model):
     """A network and the clusters that it runs on. A preset contains one such document."""
 
@@ -415,6 +423,7 @@ class Network(Model):
 
     #: the `defaults` with which the ledger was founded, if they differ
     _founding_defaults: Defaults | None = PrivateAttr(None)
+    _earlier: _EarlierSettings = PrivateAttr(_EarlierSettings())
 
     @model_validator(mode="before")
     @classmethod
@@ -454,6 +463,17 @@ class Network(Model):
         """A copy whose ledger was founded with these defaults."""
         network = self.model_copy()
         network._founding_defaults = None if defaults == self.defaults else defaults
+        return network
+
+    @property
+    def earlier_settings(self) -> PlatformSettings | None:
+        """The `platform` that earlier versions shipped under this preset's name. None for other presets."""
+        return self._earlier.platform
+
+    def with_earlier_settings(self, settings: PlatformSettings | None) -> Self:
+        """A copy with these `earlier_settings`."""
+        network = self.model_copy()
+        network._earlier = _EarlierSettings(settings)
         return network
 
     def cluster(self, name: str) -> Cluster:

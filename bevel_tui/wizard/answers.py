@@ -17,6 +17,7 @@ from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.network.save import to_tree
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.address_names import AUTO
+from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.preset_problem import Problem, YamlPath, error
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.wizard import proposals
@@ -162,10 +163,14 @@ class Draft:
     def get(self, path: YamlPath) -> Any:
         """The answer at a path, else the proposal, else None."""
         if path[0] == SWITCH:
-            choices = SWITCHES[str(path[1])]
-            return self._switches.get(tuple(map(str, path[1:])), choices[0])
+            return self._switches.get(tuple(map(str, path[1:]))) or self._propose_switch(str(path[1]))
         answer = self.said(path)
         return proposal(self, path) if answer is None else answer
+
+    def _propose_switch(self, name: str) -> str:
+        """Without a token, everybody who reaches the gateway of a real cluster can send transactions."""
+        needs_token = name == "reach" and platform(self.platform).narrows_rpc and not proposals.is_trial(self)
+        return "token" if needs_token else SWITCHES[name][0]
 
     def said(self, path: YamlPath) -> Any:
         """The user's answer at a path, else None."""
@@ -291,6 +296,7 @@ class Draft:
         if self.is_new:  # with these, an export of the preset is the same network
             preset["defaults"] = self.get(("defaults",))
             platform |= {key: self.get(("platform", key)) for key in proposals.new_settings(self)}
+            self._add_proposed_settings(platform)
             tree["pods"] = {"size": self.get(("pods", "size")), **tree.get("pods", {})}
         preset["platform"] = _without_empty(platform)
         gateway = {"type": self.gateway, "p2p_ports": self.get(("gateway", "p2p_ports")), **tree.pop("gateway")}
@@ -349,6 +355,14 @@ class Draft:
         if self.reach != "token":
             entry.pop("rpc_token", None)
         return _without_empty(entry)
+
+    def _add_proposed_settings(self, settings: dict[str, Any]) -> None:
+        for key, proposed in platform(self.platform).proposed_settings.items():
+            if isinstance(proposed, Mapping):
+                entries = settings.get(key) or [self._entry(("platform", key, 0), {})]
+                settings[key] = [{**entry, **merge_trees(copy.deepcopy(proposed), entry)} for entry in entries]
+            else:
+                settings[key] = self.get(("platform", key))
 
     def _entry(self, root: YamlPath, entry: dict[str, Any]) -> dict[str, Any]:
         """An entry of a platform's list with its proposed name, and without sections whose answers were all removed."""

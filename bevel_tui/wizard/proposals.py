@@ -155,13 +155,12 @@ def proposal(draft: Answers, path: YamlPath) -> Any:
             return draft.platform
         case ("defaults",):
             return registry.platform(draft.platform).new_defaults(_sketch_network(draft))
+        case ("platform", *keys) if (proposed := _propose_setting(draft, keys)) is not None:
+            return proposed
         case ("platform", str(key)) if draft.said(("defaults",)) != BEVEL_DEFAULTS:
             return new_settings(draft).get(key)
         case ("pods", "size") if draft.is_new:
-            rows = [draft.facts(i) for i in range(len(draft.clusters))]
-            return (
-                "small" if any(row and (row.simulated or row.provider in _ON_LAPTOPS) for row in rows) else "production"
-            )
+            return "small" if is_trial(draft) else "production"
         case ("gateway", "type"):
             return draft.gateway
         case ("gateway", "p2p_ports"):
@@ -184,6 +183,21 @@ def proposal(draft: Answers, path: YamlPath) -> Any:
         case ("platform", "channels", 0, "name"):
             return "allchannel"
     return None
+
+
+def is_trial(draft: Answers) -> bool:
+    """Whether a cluster is simulated, or runs on this machine."""
+    rows = (draft.facts(i) for i in range(len(draft.clusters)))
+    return any(row and (row.simulated or row.provider in _ON_LAPTOPS) for row in rows)
+
+
+def _propose_setting(draft: Answers, keys: Sequence[str | int]) -> Any:
+    """A single value of `Platform.proposed_settings`. All entries of a list get the same one."""
+    value: Any = registry.platform(draft.platform).proposed_settings if draft.is_new else {}
+    for key in keys:
+        if isinstance(key, str):
+            value = value.get(key) if isinstance(value, Mapping) else None
+    return None if isinstance(value, Mapping) else value
 
 
 def new_settings(draft: Answers) -> Mapping[str, Any]:

@@ -17,7 +17,7 @@ from bevel_tui.records.steps import Step
 from bevel_tui.records.survey import FoundGateway, SurveyRow
 from bevel_tui.wizard import choices as platforms
 from bevel_tui.wizard import questions as sections
-from bevel_tui.wizard.answers import Draft
+from bevel_tui.wizard.answers import SWITCH, Draft
 
 
 def drafted(platform: str = "besu", clusters: int = 2, gateway: str | None = None) -> Draft:
@@ -313,3 +313,27 @@ def test_json_rpc_is_narrowed_only_where_the_ledger_has_it(answer: str, rpc: str
     assert Draft.of(network).reach == answer
     draft.set(("platform", "type"), "fabric")
     assert "exposure" not in draft.document()
+
+
+def test_new_networks_get_fast_blocks_and_loaded_ones_not():
+    besu, fabric = drafted("besu").judge().network.platform, drafted("fabric").judge().network.platform
+    assert (besu.block_period, besu.empty_block_period) == (2, 10)
+    assert [(channel.name, channel.batch.max_messages) for channel in fabric.channels] == [("allchannel", 500)]
+    assert Draft.of(api.load("fabric-two-two")).judge().network.platform.channels[0].batch is None
+
+
+def test_an_answer_about_blocks_wins_over_the_proposal():
+    draft = drafted("fabric")
+    draft.set(("platform", "channels", 0, "batch", "timeout"), "2s")
+    assert draft.get(("platform", "channels", 0, "batch", "max_messages")) == 500
+    batch = draft.judge().network.platform.channels[0].batch
+    assert (batch.timeout, batch.max_messages) == ("2s", 500)
+
+
+@pytest.mark.parametrize(("is_simulated", "rpc"), [(False, "token"), (True, "public")])
+def test_real_clusters_get_a_token_for_json_rpc(is_simulated, rpc):
+    draft = drafted("besu")
+    draft.learn(SurveyRow(context="kind-c0", server="", simulated=is_simulated))
+    assert draft.judge().network.exposure.rpc == rpc
+    draft.set((SWITCH, "reach"), "everyone")
+    assert draft.judge().network.exposure.rpc == "public"

@@ -28,6 +28,8 @@ PLATFORM = Platform(
     list_notes=_list_notes,
     settings=Besu,
     new_settings=choose_new_settings,
+    # checks and restarts wait for a block, so an idle chain still makes one every ten seconds
+    proposed_settings={"block_period": 2, "empty_block_period": 10},
     settings_not_asked=("accounts",),
     roles=BesuRoles,
     roles_field="besu",

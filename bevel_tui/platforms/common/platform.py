@@ -80,6 +80,9 @@ class Platform(PlatformNaming):
     new_settings: Callable[[Network], Mapping[str, Any]] = lambda network: {}
     """The values that a new network gets for settings that its preset omits, such as the current version. The keys must
     not depend on the network. A running network keeps its values (`network.defaults`)."""
+    proposed_settings: Mapping[str, Any] = field(default_factory=dict)
+    """What the wizard writes into a new preset, although a preset that omits it means something else. For a list, it has
+    the fields of each entry."""
     new_defaults: Callable[[Network], Defaults] = lambda network: CURRENT_DEFAULTS
     """The `defaults` of a new network whose preset omits them. An old version of the ledger may need the old ones."""
     roles: type[Model]

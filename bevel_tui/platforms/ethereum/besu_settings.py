@@ -39,6 +39,11 @@ class Besu(PlatformSettings):
         1337, description="Chain ID, used by wallets and in signed transactions."
     )
     block_period: Annotated[int, Field(ge=1, le=3600)] = Field(10, description="Time between blocks, in seconds.")
+    empty_block_period: Annotated[int, Field(ge=1, le=3600)] | None = Field(
+        None,
+        description="Time between blocks without transactions, in seconds. Only QBFT from Besu 26.5.0 waits for it. "
+        "Default: `block_period`.",
+    )
     evm_version: EvmVersion = Field(
         "london",
         description="The newest fork in the genesis; compile contracts for it or for an earlier one. If omitted, a running network "

@@ -204,7 +204,7 @@ def write_network(writing: Writing) -> dict[str, Any]:
             writing.lose((*path, "bootnodes"), "Bevel's playbooks do not use bootnodes")
         if platform.node_allowlist:
             writing.lose((*path, "node_allowlist"), "Bevel's playbooks admit every node")
-        for field in ("evm_version", "gas_limit", "accounts"):
+        for field in ("empty_block_period", "evm_version", "gas_limit", "accounts"):
             if getattr(platform, field) != Besu.model_fields[field].default:
                 writing.lose((*path, field), "Bevel's playbooks use the chart's genesis")
     if platform.block_period != type(platform).model_fields["block_period"].default:

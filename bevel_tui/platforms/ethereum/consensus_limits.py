@@ -23,8 +23,8 @@ def count_validators(network: Network) -> int:
 
 def idle_period(platform: Besu | Quorum) -> float:
     """Seconds between two blocks without transactions."""
-    empty = platform.type == "quorum" and platform.consensus == "qbft"
-    return float(max(platform.block_period, EMPTY_BLOCK_PERIOD if empty else 0))
+    empty_period = (platform.empty_block_period or 0) if isinstance(platform, Besu) else EMPTY_BLOCK_PERIOD
+    return float(max(platform.block_period, empty_period if platform.consensus == "qbft" else 0))
 
 
 def longest_pause(network: Network) -> float:

@@ -52,6 +52,7 @@ PLATFORM = Platform(
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     settings_not_asked=("channels", "chaincodes"),
     new_settings=lambda network: {"version": read_current("fabric")},
+    proposed_settings={"channels": {"batch": {"timeout": "250ms", "max_messages": 500}}},
     subjects=True,
     profiles_as_yaml=True,
     members_in_genesis=True,
