@@ -50,7 +50,7 @@ def test_each_chaincode_has_servers_on_two_nodes():
     servers = [
         s for s in list_releases(make_fabric()) if s.chart == "fabric-external-chaincode" and s.namespace == "one"
     ]
-    assert schedule(servers) == ["a", "b", "a", "b"]
+    assert schedule(servers) == ["a", "b", "a", "c"]
     small = find_objects(make_fabric(pods={"size": "small"}), "Deployment")
     assert small["one/cc-assets"]["spec"]["replicas"] == 1
 
