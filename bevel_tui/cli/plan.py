@@ -127,8 +127,12 @@ def _print_plan(network: Network, output: str) -> None:
     render_plan = {"text": render.text, "json": render.to_json, "mermaid": render.mermaid}[output]
     text = render_plan(deployment_plan)
     if output == "text":
+        from bevel_tui.network.defaults import resolve_defaults
+        from bevel_tui.network.fatal_losses import describe_weak_points
         from bevel_tui.views.requirements import list_requirements
 
         requirements = "\n".join(f"  {line}" for line in list_requirements(api.footprint(deployment_plan)))
         text += f"\nCluster requirements\n{requirements}\n"
+        if weak_points := "\n".join(f"  {line}" for line in describe_weak_points(resolve_defaults(network))):
+            text += f"\nWhat the network cannot survive\n{weak_points}\n"
     sys.stdout.write(text)

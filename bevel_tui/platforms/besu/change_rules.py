@@ -77,6 +77,7 @@ def _describe_genesis(besu: Besu) -> dict[str, str]:
     return {
         "evm_version": besu.evm_version,
         "gas_limit": format_value(besu.gas_limit),
+        "empty_block_period": format_value(besu.empty_block_period),
         "accounts": ", ".join(accounts) or "none",
     }
 
