@@ -62,8 +62,12 @@ def load_document(path_or_name: str, *, domains: Iterable[str] = ()) -> Document
     """Like `load`, with the warnings of the rules."""
     text = _decode_text(_read_preset(path_or_name), path_or_name)
     path = _resolve_path(path_or_name)
-    folder = path.absolute().parent if path_or_name != "-" and os.path.isfile(path) else Path()  # noqa: PTH113 - it never raises
-    return parse_document(text, source=path_or_name, domains=domains, folder=folder)
+    is_file = path_or_name != "-" and os.path.isfile(path)  # noqa: PTH113 - it never raises
+    folder = path.absolute().parent if is_file else Path()
+    document = parse_document(text, source=path_or_name, domains=domains, folder=folder)
+    if path_or_name != "-" and not is_file and (earlier_text := shipped.remove_new_settings(text)) != text:
+        return replace(document, network=document.network.with_earlier_settings(parse(earlier_text).platform))
+    return document
 
 
 def parse(text: str, *, source: str = "preset") -> Network:
