@@ -9,6 +9,7 @@ from typing import Any
 
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, lacks_aws_internal
 from bevel_tui.platforms.common.release_steps import expected_objects
 from bevel_tui.platforms.common.step_ids import (
     address_step_id,
@@ -36,9 +37,9 @@ from bevel_tui.records.steps import (
 )
 
 #: without it the AWS Load Balancer Controller and EKS Auto Mode create load balancers that only the VPC can reach
-_PUBLIC = {"service.beta.kubernetes.io/aws-load-balancer-scheme": "internet-facing"}
+_PUBLIC = {AWS_SCHEME: "internet-facing"}
 #: the preset selects the kind of load balancer with one of these
-_SCHEMES = (*_PUBLIC, "service.beta.kubernetes.io/aws-load-balancer-internal")
+_SCHEMES = (AWS_SCHEME, AWS_INTERNAL)
 
 #: nominal seconds until a cloud's load balancer has an address, and until the user has created the DNS records
 ADDRESS_SECONDS, DNS_SECONDS = 1.0, 2.0
@@ -92,14 +93,16 @@ def build_source_ranges(network: Network) -> dict[str, list[str]]:
 def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, str]:
     """Return the annotations of the gateway's Service.
 
-    They are those of the preset, those that the cloud needs for a public load balancer, and in external-dns mode the
-    DNS names of the cluster. ``*.<domain>.`` has a final dot as in Bevel. It also covers Fabric's names, which have two
+    They are those of the preset, those that the cloud needs for a public or internal load balancer, and in
+    external-dns mode the DNS names of the cluster. ``*.<domain>.`` has a final dot as in Bevel. It also covers Fabric's names, which have two
     labels below the domain (RFC 4592, section 2.1.1: a wildcard matches any number of labels). Hosts outside the domain
     are listed one by one.
     """
     annotations = dict(cluster.gateway_annotations)
     if cluster.provider == "aws" and not any(scheme in annotations for scheme in _SCHEMES):
         annotations |= _PUBLIC
+    if lacks_aws_internal(annotations):
+        annotations[AWS_INTERNAL] = "true"
     if network.dns_mode(cluster) != "external-dns":
         return annotations
     domain = cluster.domain
@@ -107,6 +110,25 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
     names = [] if domain is None or not hosts else [f"*.{domain}."]
     names += [f"{host}." for host in hosts if domain is None or not host.endswith(f".{domain}")]
     return annotations | (dict.fromkeys(ANNOTATIONS, ",".join(names)) if names else {})
+
+
+def keep_installed_balancer(network: Network, step: Step) -> Step:
+    """Return a gateway's release that counts as unchanged without the annotation that makes it internal.
+
+    A load balancer cannot change its scheme, and another one would have another address.
+    """
+    if not isinstance(step, ReleaseStep) or step.origin != "gateways":
+        return step
+    if not lacks_aws_internal(network.cluster(step.cluster).gateway_annotations):
+        return step
+    forms = (EarlierForm(step.values, step.patches), *step.earlier)
+    return replace(step, earlier=tuple(replace(form, values=_without_key(form.values, AWS_INTERNAL)) for form in forms))
+
+
+def _without_key(tree: Any, unwanted: str) -> Any:
+    if not isinstance(tree, Mapping):
+        return tree
+    return {key: _without_key(child, unwanted) for key, child in tree.items() if key != unwanted}
 
 
 def placement(network: Network) -> dict[str, Any]:

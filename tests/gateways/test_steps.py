@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 import pytest
+import yaml
 
+from bevel_tui.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.gateways.chart_versions import CHARTS
+from bevel_tui.gateways.common import keep_installed_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network.model import Network
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.steps import AddressStep, DnsStep, Endpoint, NamespaceStep, ObjectRef, ReleaseStep, Step
 from tests.gateways.networks import endpoint, network_of
@@ -98,6 +103,26 @@ def test_aws_load_balancers_are_public_by_default(given: dict[str, str], scheme:
     network = network.model_copy(update={"clusters": (cluster, *network.clusters[1:])})
     service = service_of(release(planned(network, [endpoint("h.east.example.com", 443)]), "haproxy"))
     assert service["metadata"]["annotations"].get("service.beta.kubernetes.io/aws-load-balancer-scheme") == scheme
+    assert (service["metadata"]["annotations"].get(AWS_INTERNAL) == "true") == bool(given)
+
+
+@pytest.mark.parametrize("name", ["haproxy", "ambassador"])
+def test_an_installed_load_balancer_keeps_its_scheme(name: str) -> None:
+    def plan(annotations: dict[str, str]) -> ReleaseStep:
+        network = network_of(name)
+        cluster = network.clusters[0].model_copy(update={"gateway_annotations": annotations})
+        network = network.model_copy(update={"clusters": (cluster, *network.clusters[1:])})
+        steps = [
+            keep_installed_balancer(network, step) for step in planned(network, [endpoint("h.east.example.com", 443)])
+        ]
+        return next(step for step in steps if isinstance(step, ReleaseStep) and AWS_SCHEME in str(step.values))
+
+    implied, stated = plan({AWS_SCHEME: "internal"}), plan({AWS_SCHEME: "internal", AWS_INTERNAL: "true"})
+    assert implied.values == stated.values
+    earlier_values = yaml.safe_load(yaml.safe_dump(implied.values).replace(f"{AWS_INTERNAL}: 'true'", ""))
+    installed = release_digest(replace(implied, values=earlier_values), "chart", {})
+    assert expected_digest(implied, "chart", {}, installed)[0] == installed
+    assert expected_digest(stated, "chart", {}, installed)[0] != installed
 
 
 def test_haproxy_routes_by_name_only() -> None:

@@ -114,6 +114,8 @@ BALANCERS: list[tuple[Json, dict[str, str], *tuple[str, ...]]] = [
         {f"{_CLOUD}/aws-load-balancer-target-group-attributes": "proxy_protocol_v2.enabled=true"},
         "balancer-proxy-protocol",
     ),
+    (BESU, {f"{_CLOUD}/aws-load-balancer-scheme": "internal"}, "balancer-may-be-public"),
+    (BESU, {f"{_CLOUD}/aws-load-balancer-scheme": "internal", f"{_CLOUD}/aws-load-balancer-internal": "true"}),
     (BESU, {f"{_CLOUD}/linode-loadbalancer-default-proxy-protocol": "none"}),
     (
         BESU,

@@ -19,6 +19,17 @@ _PROXY_HEADER = re.compile(r"proxy-?protocol")
 _PASSED_THROUGH = re.compile(r"(tls|ssl)-pass-?through$")
 _OFF = ("", "false", "none", "0", "no")
 
+#: The AWS Load Balancer Controller and Auto Mode read the first, and the built-in controller of EKS only the second
+AWS_SCHEME = "service.beta.kubernetes.io/aws-load-balancer-scheme"
+AWS_INTERNAL = "service.beta.kubernetes.io/aws-load-balancer-internal"
+_AWS_TYPE = "service.beta.kubernetes.io/aws-load-balancer-type"
+
+
+def lacks_aws_internal(annotations: Mapping[str, str]) -> bool:
+    """Whether annotations ask for an internal load balancer, but the built-in controller of EKS would create a public one."""
+    is_for_other_controller = annotations.get(_AWS_TYPE) in ("external", "nlb-ip")
+    return annotations.get(AWS_SCHEME) == "internal" and AWS_INTERNAL not in annotations and not is_for_other_controller
+
 
 def check_annotations(network: Network) -> Iterator[Problem]:
     """Annotations need a Service that bevel-tui installs, and a load balancer that forwards connections unchanged."""
@@ -35,6 +46,13 @@ def check_annotations(network: Network) -> Iterator[Problem]:
             continue
         if text := describe_ended_tls(cluster.gateway_annotations):
             yield warning("balancer-ends-tls", path, text)
+        if lacks_aws_internal(cluster.gateway_annotations):
+            yield warning(
+                "balancer-may-be-public",
+                path,
+                f"if bevel-tui 0.3 or earlier installed the gateway of {cluster.name}, its load balancer may be public, because "
+                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
+            )
         if keys := _find_proxy_headers(cluster.gateway_annotations):
             yield warning(
                 "balancer-proxy-protocol",
