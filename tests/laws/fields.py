@@ -51,3 +51,17 @@ def list_fields(is_skipped=lambda model: False):
 
     visit("", (), {**ROOT, "model": "Network"}, None)
     return fields
+
+
+def name_fields(path, platform):
+    """The names of the fields on a dotted path, such as ``organizations.0.subject``."""
+    names, branches = [], [{**ROOT, "model": "Network"}]
+    for key in path.split("."):
+        branch = next(b for b in branches if b.get("properties", {}).get("type", {}).get("const", platform) == platform)
+        if key in branch.get("properties", {}):
+            names.append(f"{branch['model']}.{key}")
+        child = branch.get("properties", {}).get(key) or branch.get("items") or branch.get("additionalProperties")
+        if not isinstance(child, dict):
+            break
+        branches = list_branches(child)
+    return names

@@ -15,43 +15,61 @@ from bevel_tui.clusters.volume_expansion import (
 )
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.kube.client import ApiError
-from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size, list_claims
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
 from bevel_tui.records.quantities import quantity
 from bevel_tui.records.shell import kubectl, quoted
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ReleaseStep, Step
 
 _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
 
 
-async def check_volumes(access: Access, steps: Sequence[ReleaseStep]) -> list[Obstacle]:
-    """Return the obstacles for the claims of the changing releases in one cluster. Raises ApiError."""
+async def check_volumes(
+    access: Access, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
+) -> list[Obstacle]:
+    """Return the obstacles for the claims of the changing releases in one cluster. Raises ApiError.
+
+    `former_steps` are those of the last deployment. They stand for StatefulSets that were removed without their claims.
+    """
+    former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
     obstacles = []
     missing: list[tuple[ReleaseStep, PlannedClaim]] = []
     for step in steps:
         for planned in await read_planned_claims(access.client.get, step):
             if planned.claim is None and CLUSTER_CLASS in step.patches:
                 missing.append((step, planned))
-            if problem := _check_template(step, planned) or await _check_expansion(access, planned):
+            installed = planned.installed or _find_former_template(former.get(step.id), planned)
+            if problem := _check_template(step, planned, installed) or await _check_expansion(access, planned):
                 obstacles.append(Obstacle("PVC-RESIZE", access.name, step.id, *problem))
     if missing and (problem := await _check_class(access, missing[0][1].template)):
         obstacles.append(Obstacle("PVC-NOSC", access.name, missing[0][0].id, *problem))
     return obstacles
 
 
-def _check_template(step: ReleaseStep, planned: PlannedClaim) -> tuple[str, str] | None:
-    """Return the cause and the remedy if a running node would get another class or a smaller volume."""
-    if planned.installed is None or planned.claim is None:
+def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> Object | None:
+    if former is None or planned.claim is None:
+        return None
+    stateful_sets = (each for each in manifests(former) if get_name(each) == planned.stateful_set.name)
+    templates = (template for each in stateful_sets for template in list_claims(each))
+    return next((template for template in templates if get_name(template) == get_name(planned.template)), None)
+
+
+def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object | None) -> tuple[str, str] | None:
+    """Return the cause and the remedy if a node would get another class or a smaller volume than its `installed` template."""
+    if installed is None or planned.claim is None:
         return None
     name = f"claim {step.namespace}/{planned.ref.name}"
-    old_class, new_class = (get_spec(each).get("storageClassName") for each in (planned.installed, planned.template))
-    if CLUSTER_CLASS in step.patches and old_class != new_class:
+    old_class, new_class = (get_spec(each).get("storageClassName") for each in (installed, planned.template))
+    # a restore can give the claim another class, which the preset then follows
+    follows_claim = planned.installed is None and new_class in (None, get_spec(planned.claim).get("storageClassName"))
+    if CLUSTER_CLASS in step.patches and old_class != new_class and not follows_claim:
         return (
             f"{name} cannot change its StorageClass from {old_class or 'the default'} to {new_class or 'the default'}",
             "Restore `clusters[].storage` in the preset. To move volumes, use bevel-tui backup and restore --storage-class.",
         )
     present = get_size(planned.claim)
-    if quantity(planned.size) < min(quantity(present), quantity(get_size(planned.installed))):
+    if quantity(planned.size) < min(quantity(present), quantity(get_size(installed))):
         return (
             f"{name} has {present}, and cannot shrink to {planned.size}",
             f"Set at least {present} in the preset ({_FIELDS}).",

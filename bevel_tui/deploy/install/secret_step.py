@@ -45,4 +45,6 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
     existing_secret["data"] = data
     existing_secret["metadata"].pop("managedFields", None)
     await client.replace(existing_secret)
+    if step.applied_by is not None:
+        await client.delete(step.applied_by)
     return Result("ok")

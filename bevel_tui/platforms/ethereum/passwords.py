@@ -6,6 +6,8 @@ that it protects. So the value is shell text: it generates a password in the pod
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
 from bevel_tui.records.network import Network, Organization
@@ -34,7 +36,12 @@ def plan_secrets(network: Network, organization: Organization) -> tuple[SecretSt
     given = _find_given(network)
     if given is None or not organization.is_closed:
         return ()
-    return (release_steps.secret_step(network, organization, SECRET, ((KEY, given),)),)
+    step = release_steps.secret_step(network, organization, SECRET, ((KEY, given),))
+    reason = (
+        "the keys of the running nodes stay encrypted with their former password. Restore that one; or, to give only new "
+        f"nodes this one, delete Secret {step.namespace}/{SECRET} and deploy again"
+    )
+    return (replace(step, fixed_reason=reason),)
 
 
 def list_variables(network: Network, *containers: str) -> tuple[PasswordVariable, ...]:

@@ -57,7 +57,8 @@ def plan_secrets(network: Network, organization: Organization) -> tuple[Step, ..
     if roles.ca_admin is None:
         return (generated,)
     data = ((CA_ADMIN, release_steps.secret_reference(roles.ca_admin, url=True)),)
-    return generated, release_steps.secret_step(network, organization, password_names.GIVEN, data)
+    given = release_steps.secret_step(network, organization, password_names.GIVEN, data)
+    return generated, replace(given, applied_by=ca_pod)
 
 
 def restrict_pods(step: ReleaseStep, organization: Organization) -> ReleaseStep:

@@ -1,0 +1,95 @@
+"""The fields in which two Networks differ. Entries of lists are matched by name, so that their order is no change. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from pydantic import ValidationError
+
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.fields import Model, SecretRef
+from bevel_tui.records.network import Network
+from bevel_tui.records.preset_problem import YamlPath
+
+#: stands for the key of a ledger's nodes in `ChangedField.key`
+NODES = "nodes"
+
+
+@dataclass(frozen=True, slots=True)
+class ChangedField:
+    """A field with another value, or an entry that has left or joined a list; `after` or `before` is then None.
+
+    `path` is its place in the new Network; that of an entry is its list's. `name` has names in place of
+    positions (``organizations.carrier.subject``), and `key` has neither (``organizations.subject``).
+    """
+
+    path: YamlPath
+    name: str
+    key: str
+    before: Any
+    after: Any
+    is_entry: bool = False
+
+
+def list_changed_fields(former: Network, wanted: Network) -> list[ChangedField]:
+    """Return the changes between two Networks of one ledger."""
+    nodes_field = platform(wanted.platform.type).roles_field
+
+    def compare(before: Any, after: Any, path: YamlPath, names: tuple[str, ...]) -> Iterator[ChangedField]:
+        key = ".".join(NODES if part == nodes_field else part for part in path if isinstance(part, str))
+        if before == after:
+            return
+        if isinstance(after, Model) and type(before) is type(after) and not isinstance(after, SecretRef):
+            for field in type(after).model_fields:
+                yield from compare(getattr(before, field), getattr(after, field), (*path, field), (*names, field))
+        elif _has_names(before) and _has_names(after):
+            positions = {entry.name: index for index, entry in enumerate(after)}
+            for entry in before:
+                if (index := positions.get(entry.name)) is None:
+                    yield ChangedField(path, ".".join((*names, entry.name)), key, entry, None, is_entry=True)
+                else:
+                    yield from compare(entry, after[index], (*path, index), (*names, entry.name))
+            former_names = {entry.name for entry in before}
+            for entry in after:
+                if entry.name not in former_names:
+                    yield ChangedField(path, ".".join((*names, entry.name)), key, None, entry, is_entry=True)
+        else:
+            yield ChangedField(path, ".".join(names), key, before, after)
+
+    return list(compare(_with_stated_nodes(former), _with_stated_nodes(wanted), (), ()))
+
+
+def undo_change(wanted: Network, change: ChangedField) -> Network | None:
+    """Return the network with the former value of one field. None if its model refuses that combination."""
+    try:
+        network: Network = _undo_below(_with_stated_nodes(wanted), change.path, change)
+    except ValidationError:
+        return None
+    return network
+
+
+def _undo_below(node: Any, path: Sequence[str | int], change: ChangedField) -> Any:
+    if not path and not change.is_entry:
+        return change.before
+    if not path:
+        return (*node, change.before) if change.after is None else tuple(each for each in node if each != change.after)
+    if isinstance(path[0], int):
+        return (*node[: path[0]], _undo_below(node[path[0]], path[1:], change), *node[path[0] + 1 :])
+    update = {path[0]: _undo_below(getattr(node, path[0]), path[1:], change)}
+    type(node).model_validate({**dict(node), **update})
+    return node.model_copy(update=update)  # unlike the validated model, a copy keeps the private attributes
+
+
+def _has_names(value: object) -> bool:
+    return isinstance(value, tuple) and all(hasattr(entry, "name") for entry in value)
+
+
+def _with_stated_nodes(network: Network) -> Network:
+    record = platform(network.platform.type)
+    organizations = tuple(
+        organization.model_copy(update={record.roles_field: organization.nodes(record.roles_field, record.roles)})
+        for organization in network.organizations
+    )
+    return network.model_copy(update={"organizations": organizations})

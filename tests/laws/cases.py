@@ -1,0 +1,337 @@
+"""For each field that Fabric or Besu uses: a change in a running network, and its fate.
+
+A field without a case fails `test_every_field_has_a_case`. Add one here, and decide what must become of it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from tests.network.documents import BESU, FABRIC, QUORUM, change
+
+#: the gate or a rule refuses it, at least without consent
+REFUSED = "refused"
+#: only the clusters can tell that it must be refused; `test_deployments` has it
+REFUSED_BY_CLUSTER = "refused by the cluster"
+#: it changes how a run works, or nothing that this network has; the releases stay as they are
+RUN_ONLY = "run only"
+
+
+@dataclass(frozen=True)
+class Seen:
+    """The change takes effect: afterwards, and not before, an object of that kind contains the text.
+
+    ``Pod`` includes the templates of workloads. ``Release`` stands for the values of a release whose Job writes to the
+    ledger, and ``Step`` for a step that is no release. With `is_gone`, the text disappears.
+    """
+
+    kind: str
+    text: str
+    is_gone: bool = False
+
+
+@dataclass(frozen=True)
+class Announced:
+    """Released versions have documented that the ledger keeps what the preset drops. An effect with this code says so."""
+
+    code: str
+
+
+@dataclass(frozen=True)
+class Case:
+    """`given` and `along` are further changes, for the running network and with the change. Without them, a case that
+    takes effect is part of the deployment in `test_deployments`, unless it is `apart`. One that `is_one_way` counts from
+    the moment that it is asked for, so the former preset is accepted but does not undo it."""
+
+    path: str
+    value: object
+    fate: object
+    given: tuple = ()
+    along: tuple = ()
+    apart: bool = False
+    is_one_way: bool = False
+
+    def make_documents(self, base):
+        before = change(base, *self.given)
+        return before, change(before, (self.path, self.value), *self.along)
+
+
+CHAINCODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}
+USER = {"name": "alice", "attributes": {"role": "approver"}}
+BASES = {
+    "besu": change(
+        BESU,
+        ("platform.version", "26.6.0"),
+        ("organizations.0.besu", {"validators": 1, "members": 0}),
+    ),
+    "fabric": change(
+        FABRIC,
+        (
+            "platform",
+            {"type": "fabric", "version": "2.5.15", "channels": [{"name": "trade"}], "chaincodes": [CHAINCODE]},
+        ),
+        ("organizations.0.fabric", {"orderers": 1, "peers": 1}),
+        ("organizations.1.fabric", {"users": [USER]}),
+    ),
+}
+
+OLD = (("defaults", 2024),)
+ADOPTED = (("organizations.0.state", "existing"), ("organizations.1.state", "existing"))
+OPEN = (("organizations.1.exposure", "open"),)
+ALL_OPEN = (*OLD, *OPEN, ("organizations.0.exposure", "open"))
+VAULT = (("vault", {"address": "http://vault.example.test", "token": {"env": "A"}}),)
+LOGIN = (("registry", {"server": "ghcr.io", "username": {"env": "A"}, "password": {"env": "B"}}),)
+EXISTING = (("clusters.0.existing_gateway", {"namespace": "edge", "service": "door"}),)
+UPDATES = (("dns", {"mode": "rfc2136", "rfc2136": {"server": "192.0.2.1", "key_name": "a", "key": {"env": "A"}}}),)
+CONTROLLER = (("dns", {"mode": "external-dns", "external_dns": {"provider": "aws"}}),)
+PROVISIONER = (("clusters.0.storage", {"provisioner": "disk.example.test"}),)
+TOLERATION = (("placement.tolerations", [{"key": "ledger"}]),)
+
+
+def list_pod_cases(path, mark, role_cpu):
+    """The cases of one place with the fields of `PodSettings`."""
+    preference = {"matchExpressions": [{"key": f"near-{mark}", "operator": "Exists"}]}
+    affinity = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": preference}]}
+    return [
+        Case(f"{path}.size", "production", Seen("StatefulSet", "50Gi"), given=(("pods.size", "small"),)),
+        Case(f"{path}.resources.requests.cpu", role_cpu, Seen("Pod", role_cpu), apart=mark == "all"),
+        Case(f"{path}.resources.limits.memory", "4321Mi", Seen("Pod", "4321Mi")),
+        Case(f"{path}.sidecar_resources.limits.memory", "765Mi", Seen("Pod", "765Mi")),
+        Case(f"{path}.volume", "61Gi", Seen("StatefulSet", "61Gi"), apart=True),
+        Case(f"{path}.mirror", "mirror.example.test", Seen("Pod", "mirror.example.test/"), apart=True),
+        Case(f"{path}.images", dict.fromkeys(IMAGES, "own.example.test/node"), Seen("Pod", "own.example.test/node"), apart=True),
+        Case(f"{path}.pull_secret", f"pull-{mark}", Seen("Pod", f"pull-{mark}"), apart=True),
+        Case(f"{path}.labels", {f"team-{mark}": "a"}, Seen("Pod", f"team-{mark}")),
+        Case(f"{path}.annotations", {f"note-{mark}": "a"}, Seen("Pod", f"note-{mark}")),
+        Case(f"{path}.node_selector", {f"pool-{mark}": "a"}, Seen("Pod", f"pool-{mark}"), apart=True),
+        Case(f"{path}.tolerations", [{"key": f"taint-{mark}"}], Seen("Pod", f"taint-{mark}"), apart=mark == "all"),
+        Case(f"{path}.affinity", {"nodeAffinity": affinity}, Seen("Pod", f"near-{mark}"), apart=mark == "all"),
+        Case(f"{path}.priority_class", "urgent", Seen("Pod", "urgent"), apart=True),
+    ]  # fmt: skip
+
+
+IMAGES = ("docker.io/hyperledger/besu", "docker.io/hyperledger/fabric-peer")
+
+#: no ledger reads these fields, so one ledger tries them for both
+SURROUNDINGS = [
+    Case("clusters.2", {"name": "south", "context": "c-south", "domain": "south.example.test"}, RUN_ONLY),
+    Case("clusters.0.context", "renamed", RUN_ONLY),
+    Case("clusters.0.kubeconfig", "other.yaml", RUN_ONLY),
+    Case("clusters.0.existing_gateway.namespace", "front", Seen("Step", "front"), given=EXISTING),
+    Case("clusters.0.existing_gateway.service", "portal", Seen("Step", "portal"), given=EXISTING),
+    Case("clusters.0.existing_gateway.address", "192.0.2.7", Seen("Step", "192.0.2.7"), given=EXISTING),
+    Case("clusters.0.public_ip", "192.0.2.7", RUN_ONLY),
+    Case("clusters.0.dns", "skip", RUN_ONLY),
+    Case("dns.mode", "external-dns", Seen("Service", "external-dns"), apart=True),
+    Case("dns.resolvers", ["192.0.2.53"], RUN_ONLY),
+    Case("dns.ttl", 60, RUN_ONLY),
+    Case("dns.service", "nip.example.test", RUN_ONLY),
+    Case("dns.rfc2136.server", "192.0.2.2", Seen("Step", "192.0.2.2"), given=UPDATES),
+    Case("dns.rfc2136.key_name", "second", Seen("Step", "second"), given=UPDATES),
+    Case("dns.rfc2136.key_algorithm", "hmac-sha512", Seen("Step", "hmac-sha512"), given=UPDATES),
+    Case("dns.rfc2136.key", {"env": "NEW"}, Seen("Step", "NEW"), given=UPDATES),
+    Case("dns.external_dns.provider", "google", Seen("Pod", "google"), given=CONTROLLER),
+    Case("dns.external_dns.credentials", "zone-login", Seen("Pod", "zone-login"), given=CONTROLLER),
+    Case("dns.external_dns.owner", "keeper", Seen("Pod", "keeper"), given=CONTROLLER),
+    Case("dns.external_dns.zone", "example.test", Seen("Pod", "=example.test"), given=CONTROLLER),
+    Case("dns.external_dns.policy", "upsert-only", Seen("Pod", "upsert-only"), given=CONTROLLER),
+    Case("dns.external_dns.args", ["--dry-run"], Seen("Pod", "--dry-run"), given=CONTROLLER),
+    # the digest of the chart, and not its source, decides whether a release is upgraded
+    Case("charts.ledger.path", "bevel", RUN_ONLY),
+    Case("charts.ledger.repository", "https://charts.example.test", RUN_ONLY),
+    Case("charts.gateways.oci", "oci://charts.example.test/gateways", RUN_ONLY),
+    Case("charts.gateways.digests", {"a": f"sha256:{'0' * 64}"}, RUN_ONLY, given=(("charts.gateways.path", "a"),)),
+    Case("registry.server", "quay.io", Seen("Step", "'quay.io'"), given=LOGIN),
+    Case("registry.username", {"env": "NEW"}, Seen("Step", "NEW"), given=LOGIN),
+    Case("registry.password", {"env": "NEW"}, Seen("Step", "NEW"), given=LOGIN),
+    Case("placement.tolerations.0.key", "reserved", Seen("Pod", "reserved"), given=TOLERATION),
+    Case("placement.tolerations.0.operator", "Exists", Seen("Pod", '"Equal"', is_gone=True), given=TOLERATION),
+    Case("placement.tolerations.0.value", "reserved", Seen("Pod", "reserved"), given=TOLERATION),
+    Case("placement.tolerations.0.effect", "NoExecute", Seen("Pod", "NoExecute"), given=TOLERATION),
+    Case("probe.timeout", 9, RUN_ONLY),
+    Case("probe.retry", 9, RUN_ONLY),
+    Case("probe.pods", False, RUN_ONLY),
+    Case("probe.admission", False, RUN_ONLY),
+    Case("probe.image", "example.test/probe:1", RUN_ONLY),
+]  # fmt: skip
+
+SHARED = [
+    Case("name", "other", REFUSED_BY_CLUSTER),
+    Case("defaults", 2026, Seen("Pod", "RuntimeDefault"), given=OLD),
+    Case("platform.type", "quorum", REFUSED, along=tuple(QUORUM.items())),
+    Case("gateway.type", "none", REFUSED, given=(("organizations.1.cluster", "east"), ("clusters.1", ...))),
+    Case("clusters.1.name", "north", REFUSED, along=(("organizations.1.cluster", "north"),)),
+    Case("clusters.0.domain", "new.example.test", REFUSED),
+    Case("clusters.0.provider", "aws", Seen("Service", "internet-facing"), apart=True),
+    Case("clusters.0.storage.class", "fast", REFUSED_BY_CLUSTER),
+    Case("clusters.0.storage.provisioner", "other.example.test", REFUSED, given=PROVISIONER),
+    Case("clusters.0.storage.parameters", {"type": "ssd"}, REFUSED, given=PROVISIONER),
+    Case("clusters.0.gateway_annotations", {"example.test/cost": "ledger"}, Seen("Service", "example.test/cost")),
+    Case("clusters.0.pods.labels", {"site": "harbour"}, Seen("Pod", "harbour")),
+    Case("organizations.1", ..., REFUSED),
+    Case("organizations.0.name", "maker", REFUSED),
+    Case("organizations.0.cluster", "west", REFUSED),
+    Case("organizations.1.namespace", "elsewhere", REFUSED),
+    Case("organizations.1.domain", "carrier.example.test", REFUSED),
+    Case("organizations.1.managed", False, RUN_ONLY),
+    Case("organizations.1.state", "existing", REFUSED),
+    Case("organizations.1.exposure", "open", REFUSED),
+    Case("organizations.1.exposure", "closed", Seen("Pod", "automountServiceAccountToken"), given=ALL_OPEN, is_one_way=True),
+    Case("exposure.source_ranges", ["0.0.0.0/1"], Seen("Service", "0.0.0.0/1"), apart=True),
+    Case("registry.pull_secret", "second-login", Seen("Pod", "second-login"), given=LOGIN),
+    Case("vault", VAULT[0][1], REFUSED),
+    Case("vault.address", "http://safe.example.test", Seen("Release", "safe.example.test"), given=VAULT),
+    Case("vault.token", {"env": "NEW"}, Seen("Step", "NEW"), given=VAULT),
+    Case("vault.secret_engine", "moved", REFUSED, given=VAULT),
+    Case("vault.kubernetes_urls", {"west": "https://west.example.test"}, REFUSED, given=VAULT),
+    Case("placement.node_selector", {"pool": "ledgers"}, Seen("Pod", "ledgers"), apart=True),
+    Case("placement.tolerations", [{"key": "reserved"}], Seen("Pod", "reserved")),
+    *list_pod_cases("pods", "all", "111m"),
+    Case("pods.volume", "9Gi", REFUSED_BY_CLUSTER),
+    Case("pods.network_policy", False, Seen("NetworkPolicy", "podSelector", is_gone=True), apart=True),
+    Case("pods.client_namespaces", ["shop"], Seen("NetworkPolicy", "shop")),
+    Case("monitoring.labels", {"release": "watcher"}, Seen("ServiceMonitor", "watcher"), apart=True),
+]  # fmt: skip
+
+ACCOUNT = (("platform.accounts", [{"address": f"0x{'a' * 40}"}]),)
+TOKEN = (("exposure", {"rpc": "token", "rpc_token": {"env": "A"}}),)
+TESSERA = (("platform", {"type": "besu", "transaction_manager": "tessera"}), *VAULT)
+PASSWORD = (("platform.account_password", {"env": "A"}),)
+
+BESU_CASES = [
+    Case("platform.version", "26.10.2", Seen("Pod", "besu:26.10.2"), apart=True),
+    Case("platform.version", "24.1.0", Seen("Pod", "besu:24.1.0"), given=(*ADOPTED, ("platform.version", "23.10.2"))),
+    Case("platform.consensus", "ibft2", REFUSED),
+    Case("platform.chain_id", 7, REFUSED),
+    Case("platform.block_period", 2, REFUSED),
+    Case("platform.empty_block_period", 77, REFUSED),
+    Case("platform.evm_version", "shanghai", REFUSED),
+    Case("platform.gas_limit", 30_000_000, REFUSED),
+    Case("platform.accounts", ACCOUNT[0][1], REFUSED),
+    Case("platform.accounts.0.address", f"0x{'b' * 40}", REFUSED, given=ACCOUNT),
+    Case("platform.accounts.0.ether", 5, REFUSED, given=ACCOUNT),
+    Case("platform.transaction_manager", "none", REFUSED, given=TESSERA),
+    Case("platform.bootnodes", True, REFUSED),
+    Case("platform.node_allowlist", True, Seen("Pod", "peer-filter")),
+    Case("platform.account_password", {"env": "A"}, REFUSED),
+    Case("platform.account_password", ..., REFUSED, given=PASSWORD),
+    Case("platform.account_password", {"env": "B"}, REFUSED, given=(*PASSWORD, *OPEN)),
+    Case("platform.account_password", {"env": "B"}, REFUSED_BY_CLUSTER, given=PASSWORD),
+    Case("gateway.edition", "edge-stack", Seen("Service", "edge-stack"), apart=True),
+    Case("gateway.p2p_ports", "16010-16050", REFUSED),
+    Case("gateway.p2p_ports", "15010-15020", RUN_ONLY),
+    Case("clusters.0.existing_gateway.ingress_class", "inner", REFUSED, given=EXISTING),
+    Case("organizations.2", {"name": "insurer", "cluster": "west"}, Seen("Pod", "member-insurer-1"), apart=True),
+    Case("organizations.1.release_names", {"member-carrier-1": "node"}, REFUSED, given=ADOPTED),
+    Case("organizations.1.release_ports", {"member-carrier-1": 15033}, REFUSED, given=ADOPTED),
+    Case("organizations.1.subject", "O=Other,L=Paris,C=FR", RUN_ONLY),
+    # the Jobs that vote stay in the plan; with the former preset, they have nothing to vote on
+    Case("organizations.0.besu.validators", 2, Seen("Pod", "validator-2"), apart=True, is_one_way=True),
+    Case("organizations.1.besu.members", 2, Seen("Pod", "member-carrier-2"), apart=True),
+    Case("exposure.rpc", "token", Seen("Pod", "rpc-token")),
+    Case("exposure.rpc_token", {"env": "NEW"}, Seen("Step", "NEW"), given=TOKEN),
+    Case("exposure.rpc_token", ..., REFUSED, given=TOKEN),
+    Case("vault.auth_delegator", "existing", REFUSED, given=VAULT),
+    Case("vault.ca", {"file": "ca.pem"}, REFUSED, given=VAULT),
+    Case("pods.database_resources.limits.memory", "2345Mi", Seen("Pod", "2345Mi"), given=TESSERA),
+    Case("pods.database_volume", "33Gi", Seen("StatefulSet", "33Gi"), given=TESSERA),
+    Case("pods.disruption_budget", False, Seen("PodDisruptionBudget", "selector", is_gone=True), given=(("organizations.0.besu.validators", 4),)),
+    *list_pod_cases("pods.roles.validator", "role", "222m"),
+    Case("pods.roles.transaction-manager.database_resources.limits.memory", "2345Mi", Seen("Pod", "2345Mi"), given=TESSERA),
+    Case("pods.roles.transaction-manager.database_volume", "33Gi", Seen("StatefulSet", "33Gi"), given=TESSERA),
+    Case("pods.roles.member.values", {"node": {"besu": {"http": {"maxActiveConnections": 4321}}}}, Seen("Release", "4321")),
+]  # fmt: skip
+
+CODE = "platform.chaincodes.0"
+NEXT = ((f"{CODE}.sequence", 2),)
+NEW_CODE = (*NEXT, (f"{CODE}.version", "2"))
+REPOSITORY = ((CODE, {"name": "assets", "repository": {"url": "git.example.test/assets"}}),)
+PRIVATE = (*REPOSITORY, (f"{CODE}.repository.username", "a"), (f"{CODE}.repository.password", {"env": "A"}))
+SOURCE = ((CODE, {"name": "assets", "source": "assets", "registry": "one.example.test"}),)
+TWO_CHANNELS = (("platform.channels.1", {"name": "bills"}),)
+OWN_CHANNEL = (("platform.channels.1", {"name": "bills", "participants": ["supplychain"]}),)
+COLLECTION = ((f"{CODE}.collections", [{"name": "prices", "organizations": ["supplychain", "carrier"]}]),)
+PRICES = f"{CODE}.collections.0"
+NEW_DEFINITION = Seen("Release", '"sequence": 2')
+POLICY = "OR('carrierMSP.peer')"
+
+FABRIC_CASES = [
+    Case("platform.version", "2.5.16", Seen("Pod", "fabric-peer:2.5.16"), apart=True),
+    Case("platform.version", "2.5.16", REFUSED, given=(*ADOPTED, ("platform.version", "2.5.4"))),
+    Case("platform.state_database", "leveldb", REFUSED),
+    Case("platform.channels.1", {"name": "bills"}, Seen("Release", "bills"), apart=True),
+    Case("platform.channels.1.name", "notes", Announced("channel-unmanaged"), given=TWO_CHANNELS),
+    Case("platform.channels.1.participants", ["supplychain", "carrier"], Seen("Release", '"channel": "bills"'), given=OWN_CHANNEL),
+    Case("platform.channels.0.creator", "carrier", RUN_ONLY),
+    Case("platform.channels.0.batch.timeout", "750ms", Seen("Release", "750ms"), apart=True),
+    Case("platform.channels.0.batch.max_messages", 4321, Seen("Release", "4321"), apart=True),
+    Case("platform.channels.0.batch.preferred_kib", 2000, Seen("Release", "2048000"), apart=True),
+    Case("platform.chaincodes.1", {**CHAINCODE, "name": "tokens"}, Seen("Pod", "cc-tokens"), apart=True),
+    Case(f"{CODE}.name", "tokens", Seen("Pod", "cc-tokens"), apart=True),
+    Case(f"{CODE}.version", "2", REFUSED),
+    Case(f"{CODE}.version", "2", Seen("Pod", "assets_2"), along=NEXT),
+    Case(f"{CODE}.sequence", 2, NEW_DEFINITION, apart=True),
+    Case(f"{CODE}.channel", "bills", Seen("Release", '"channel": {"name": "bills"}'), given=TWO_CHANNELS),
+    Case(f"{CODE}.channels", ["trade", "bills"], Seen("Release", '"channel": {"name": "bills"}'), given=TWO_CHANNELS),
+    Case(f"{CODE}.organizations", ["carrier", "supplychain"], Seen("Release", '"creator": "carrier-net"'), apart=True),
+    Case(f"{CODE}.lang", "java", REFUSED, given=REPOSITORY),
+    Case(f"{CODE}.main_directory", "main", REFUSED, given=REPOSITORY),
+    Case(f"{CODE}.repository.url", "git.example.test/fork", REFUSED, given=REPOSITORY),
+    Case(f"{CODE}.repository.branch", "stable", REFUSED, given=REPOSITORY),
+    Case(f"{CODE}.repository.branch", "stable", Seen("Release", "stable"), given=REPOSITORY, along=NEW_CODE),
+    Case(f"{CODE}.repository.path", "contracts", REFUSED, given=REPOSITORY),
+    Case(f"{CODE}.repository.username", "reader", Seen("Release", "reader"), given=PRIVATE),
+    Case(f"{CODE}.repository.password", {"env": "NEW"}, Seen("Step", "NEW"), given=PRIVATE),
+    # the content of the folder gives the version and the indexes
+    Case(f"{CODE}.source", "moved", RUN_ONLY, given=SOURCE),
+    Case(f"{CODE}.indexes", {"indexes/a.json": "{}"}, Seen("Pod", "assets_h123456789"), given=SOURCE, along=((f"{CODE}.version", "h123456789"),)),
+    Case(f"{CODE}.registry", "two.example.test", Seen("Pod", "two.example.test"), given=SOURCE),
+    Case(f"{CODE}.external.image", "example.test/assets:2", Seen("Pod", "assets:2")),
+    Case(f"{CODE}.external.address", "two.example.test:9999", REFUSED, given=((f"{CODE}.external", {"address": "one.example.test:9999"}),)),
+    Case(f"{CODE}.endorsement", POLICY, REFUSED),
+    Case(f"{CODE}.endorsement", POLICY, Seen("Release", "carrierMSP.peer"), along=NEXT),
+    Case(f"{CODE}.collections", COLLECTION[0][1], REFUSED),
+    Case(f"{PRICES}.name", "costs", REFUSED, given=COLLECTION, along=NEXT),
+    Case(f"{PRICES}.organizations", ["carrier"], REFUSED, given=COLLECTION),
+    Case(f"{PRICES}.required_peers", 1, REFUSED, given=COLLECTION),
+    Case(f"{PRICES}.max_peers", 1, NEW_DEFINITION, given=COLLECTION, along=NEXT),
+    Case(f"{PRICES}.blocks_to_live", 9, REFUSED, given=COLLECTION, along=NEXT),
+    Case(f"{PRICES}.member_only_read", False, REFUSED, given=COLLECTION),
+    Case(f"{PRICES}.member_only_write", False, REFUSED, given=COLLECTION),
+    Case(f"{PRICES}.endorsement", POLICY, REFUSED, given=COLLECTION),
+    Case(f"{CODE}.init", ["InitLedger"], REFUSED),
+    Case(f"{CODE}.check", ["Ping"], RUN_ONLY),
+    Case("gateway.edition", "edge-stack", RUN_ONLY),
+    Case("gateway.p2p_ports", "16010-16050", RUN_ONLY),
+    Case("clusters.0.existing_gateway.ingress_class", "inner", Seen("Ingress", "inner"), given=EXISTING),
+    Case("organizations.2", {"name": "insurer", "cluster": "west"}, Seen("Pod", "insurer-net"), apart=True),
+    Case("organizations.1.release_names", {"peer0": "node"}, REFUSED, given=ADOPTED),
+    Case("organizations.1.release_ports", {"peer0": 15033}, RUN_ONLY, given=ADOPTED),
+    Case("organizations.1.subject", "O=Other,L=Paris,C=FR", REFUSED),
+    Case("organizations.1.subject", "O=Carrier,L=51.50/-0.13/London,C=GB", RUN_ONLY),
+    Case("organizations.0.fabric.orderers", 3, Seen("Pod", "orderer3"), apart=True),
+    Case("organizations.1.fabric.orderers", 1, REFUSED),
+    Case("organizations.1.fabric.peers", 2, Seen("Pod", "peer1"), apart=True),
+    Case("organizations.1.fabric.cli", True, Seen("Pod", "peer0-cli")),
+    Case("organizations.1.fabric.console", True, Seen("Pod", "fabric-console"), apart=True),
+    Case("organizations.1.fabric.users.1", {"name": "robert"}, Seen("Release", "robert")),
+    Case("organizations.1.fabric.users.1", {"name": "robert"}, REFUSED, given=ADOPTED),
+    Case("organizations.1.fabric", ..., REFUSED),
+    Case("organizations.1.fabric.users.0.name", "alicia", REFUSED),
+    Case("organizations.1.fabric.users.0.attributes", {"role": "reader"}, REFUSED),
+    Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, Seen("Pod", "fabric-ca-admin"), apart=True),
+    Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, REFUSED, given=OPEN),
+    Case("exposure.rpc", "none", REFUSED),
+    Case("exposure.rpc_token", {"env": "A"}, REFUSED),
+    Case("vault.auth_delegator", "existing", Seen("ClusterRoleBinding", "auth-delegator", is_gone=True), given=VAULT),
+    Case("vault.ca", {"file": "ca.pem"}, Seen("Pod", "vault-ca"), given=VAULT),
+    Case("pods.database_resources.limits.memory", "2345Mi", Seen("Pod", "2345Mi")),
+    Case("pods.database_volume", "33Gi", Seen("StatefulSet", "33Gi"), apart=True),
+    Case("pods.disruption_budget", False, Seen("PodDisruptionBudget", "selector", is_gone=True), given=(("organizations.0.fabric.orderers", 3),)),
+    *list_pod_cases("pods.roles.peer", "role", "222m"),
+    Case("pods.roles.peer.database_resources.requests.cpu", "333m", Seen("Pod", "333m")),
+    Case("pods.roles.peer.database_volume", "33Gi", Seen("StatefulSet", "33Gi"), apart=True),
+    Case("pods.roles.peer.values", {"peer": {"logLevel": "debug"}}, Seen("Release", '"debug"')),
+]  # fmt: skip
+
+CASES = {"besu": [*SURROUNDINGS, *SHARED, *BESU_CASES], "fabric": [*SHARED, *FABRIC_CASES]}

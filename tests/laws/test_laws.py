@@ -1,0 +1,180 @@
+"""Three laws for a change of each field, as pure functions over the table in `cases`.
+
+1. It takes effect, or it is refused.
+2. If it has failed, the former preset is accepted and gives the former network.
+3. The records that `destroy` keeps and that `restore` brings back give the same verdict.
+"""
+
+from __future__ import annotations
+
+import functools
+import json
+
+import pytest
+
+from bevel_tui.deploy.decide.destructive_changes import list_preset_changes
+from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network
+from bevel_tui.network.save import dump_record
+from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.unapplied_changes import UNAPPLIED, list_unapplied_changes
+from bevel_tui.platforms.common.permanent_facts import Installed
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.steps import ReleaseStep
+from tests.laws.cases import ADOPTED, BASES, CASES, REFUSED, REFUSED_BY_CLUSTER, RUN_ONLY, SURROUNDINGS, Announced, Seen
+from tests.laws.fields import list_fields, name_fields
+from tests.network.documents import change, network
+
+WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
+
+
+def complete(past, steps):
+    """The past after a run in which every step has succeeded."""
+    releases = {step.id: Installed("done", step.values) for step in steps if isinstance(step, ReleaseStep)}
+    return past.settle(releases, "complete")
+
+
+@functools.cache
+def found_network(text):
+    """The past and the steps of a network that runs."""
+    past = Past.of(Network.model_validate_json(text))
+    steps = build(past.applied, past).steps
+    return complete(past.as_begun(None), steps), steps
+
+
+def list_all_effects(past, wanted):
+    effects = list_effects(past, wanted)
+    return (*effects, *list_unapplied_changes(past, wanted, effects))
+
+
+def judge(past, former_steps, wanted, effects):
+    """The reasons for a refusal without consent, and the steps of the plan."""
+    if any(effect.is_guarded for effect in effects):
+        return [str(effect) for effect in effects if effect.is_guarded], ()
+    try:
+        steps = build(wanted, past.after(wanted)).steps
+    except BevelError as error:
+        return list(error.details), ()
+    removed = find_removal_steps(former_steps, steps, anew=set()).steps
+    return [each.subject for each in list_preset_changes(effects, removed)], steps
+
+
+def through_records(past):
+    return of_data(to_data(past), parse_stored(dump_record(past.applied), source="the inventory"))
+
+
+def describe_releases(steps):
+    """What decides whether Helm runs. A release of a genesis is never upgraded."""
+    releases = (step for step in steps if isinstance(step, ReleaseStep))
+    return {step.id: None if step.once else (step.chart, step.values, step.patches) for step in releases}
+
+
+def is_seen(seen, steps, kept=()):
+    """Whether the objects of a plan contain the text. The releases in `kept` are not applied again."""
+    for step in steps:
+        if not isinstance(step, ReleaseStep):
+            texts = [repr(step)] if seen.kind == "Step" else []
+        elif step.id in kept:
+            texts = []
+        elif seen.kind == "Release":
+            texts = [json.dumps(step.values, default=str)]
+        else:
+            kinds = WORKLOADS if seen.kind == "Pod" else (seen.kind,)
+            texts = [json.dumps(each, default=str) for each in manifests(step) if each["kind"] in kinds]
+        if any(seen.text in text for text in texts):
+            return True
+    return False
+
+
+def list_faults(case, base):
+    before, after = case.make_documents(base)
+    past, former_steps = found_network(json.dumps(before))
+    former, wanted = network(before), network(after)
+    effects = list_all_effects(past, wanted)
+    refusals, steps = judge(past, former_steps, wanted, effects)
+
+    if bool(refusals) != (case.fate == REFUSED) and case.fate != REFUSED_BY_CLUSTER:
+        yield f"law 1: {refusals or 'accepted'}"
+    elif case.fate == RUN_ONLY and describe_releases(steps) != describe_releases(former_steps):
+        yield "law 1: it changes releases"
+    elif isinstance(case.fate, Announced) and case.fate.code not in {effect.code for effect in effects}:
+        yield "law 1: it is not announced"
+    elif isinstance(case.fate, Seen):
+        kept = {step.id for step in former_steps if isinstance(step, ReleaseStep) and step.once}
+        shown = (is_seen(case.fate, former_steps, kept), is_seen(case.fate, steps, kept))
+        if shown != (case.fate.is_gone, not case.fate.is_gone):
+            yield f"law 1: seen before and after: {shown}"
+
+    if list_all_effects(restore_records(json.dumps(before)), wanted) != effects:
+        yield "law 3: the stored records give another verdict"
+    if refusals:
+        return
+
+    # the run has stored its wish, and has then failed before its first step
+    installed = {step.id: Installed("done", step.values) for step in former_steps if isinstance(step, ReleaseStep)}
+    releases = {step.id: installed.get(step.id, Installed("absent")) for step in steps if isinstance(step, ReleaseStep)}
+    failed = through_records(past.after(wanted).as_begun(past)).settle(releases)
+    refusals, reverted_steps = judge(failed, former_steps, former, list_all_effects(failed, former))
+    if refusals:
+        yield f"law 2: {refusals}"
+    elif not case.is_one_way:
+        reverted, first = describe_releases(reverted_steps), describe_releases(former_steps)
+        if others := [name for name in {*reverted, *first} if reverted.get(name, ()) != first.get(name, ())]:
+            yield f"law 2: the former preset changes {sorted(others)}"
+
+    changed = complete(past.after(wanted).as_begun(past), steps)
+    if list_effects(through_records(changed), former) != list_effects(changed, former):
+        yield "law 3: the stored records give another verdict on the way back"
+
+
+@functools.cache
+def restore_records(text):
+    return through_records(found_network(text)[0])
+
+
+@pytest.mark.parametrize(
+    ("ledger", "case"),
+    [pytest.param(ledger, case, id=f"{ledger}-{case.path}") for ledger, cases in CASES.items() for case in cases],
+)
+def test_a_change_obeys_the_three_laws(ledger, case):
+    assert not (faults := list(list_faults(case, BASES[ledger]))), faults
+
+
+@pytest.mark.parametrize("ledger", CASES)
+def test_every_field_has_a_case(ledger):
+    own = PLATFORMS[ledger]
+    others = {model.__name__ for record in PLATFORMS.values() for model in (record.settings, record.roles)}
+    others -= {own.settings.__name__, own.roles.__name__}
+    needed = {
+        field.name
+        for field in list_fields(others.__contains__)
+        if not field.name.endswith("[]") and not field.name.startswith("SecretRef.")
+    }
+    covered = {name for case in (*SURROUNDINGS, *CASES[ledger]) for name in name_fields(case.path, ledger)}
+    assert needed - covered == {"Network.apiVersion", "Network.kind"}  # they have one value
+
+
+def list_unapplied(past, document):
+    return [(effect.kind, effect.name) for effect in list_unapplied_changes(past, network(document))]
+
+
+def test_a_value_that_was_never_applied_locks_nobody_out():
+    base = BASES["fabric"]
+    renamed = change(base, ("organizations.1.subject", "O=Other,L=Paris,C=FR"))
+    past, _ = found_network(json.dumps(base))
+    assert list_unapplied(past, renamed) == [("risk", "organizations.carrier.subject")]
+    past = past.after(network(renamed))
+    assert list_unapplied(past, change(renamed, ("pods.labels", {"a": "b"}))) == []
+    assert list_unapplied(past, base) == []
+
+
+def test_settings_for_later_nodes_of_adopted_organizations_are_announced():
+    adopted = change(BASES["besu"], *ADOPTED)
+    past, _ = found_network(json.dumps(adopted))
+    (effect,) = list_unapplied_changes(past, network(adopted, ("clusters.1.provider", "gcp")))
+    assert (effect.kind, effect.code, effect.path) == ("warning", UNAPPLIED, "clusters[1].provider")
