@@ -145,7 +145,7 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
     values: Any = base.values
     for release_step in (step, *other_releases.values()):
         values = merge_ports_and_names(values, release_step.values)
-    form = {name: getattr(base, name) for name in ("chart_version", "patches", "expects", "earlier")}
+    form = {name: getattr(base, name) for name in ("chart_version", "patches", "expects", "earlier", "corrections")}
     return replace(step, values=values, **form)
 
 
