@@ -9,6 +9,7 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.deploy.losses import network_state
 from bevel_tui.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
+from bevel_tui.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.deploy.replan import make_final_plan
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.reachability_interface import Reach
@@ -45,6 +46,7 @@ async def check_body(run: Run) -> bool:
         here=run.options.vantage != "clusters",
         inside=run.options.vantage in ("clusters", "both"),
         transaction=run.options.transaction,
+        judge=lambda results: judge_ledger(run.network, run.plan, run.clusters, results, run.options.retry),
     )
 
     async def perform(task: Task, hold: Hold) -> Result:

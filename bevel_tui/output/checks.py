@@ -15,7 +15,7 @@ from typing import Any
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.views.checks import about, cells, ledger, ordered, place
+from bevel_tui.views.checks import about, cells, choose_ledger_state, ledger, ordered, place
 from bevel_tui.views.state_labels import Span, clean, glyph, style, word
 
 
@@ -93,8 +93,17 @@ def ledger_line(paper: Paper, results: Sequence[CheckResult]) -> None:
     """Print whether the ledger works; nothing if no node was asked."""
     ledger_result = ledger(results)
     if ledger_result is not None:
-        sign = (f"{glyph(ledger_result.status, unicode=paper.unicode)} ", style(ledger_result.status))
+        state = choose_ledger_state(ledger_result)
+        sign = (f"{glyph(state, unicode=paper.unicode)} ", style(state))
         paper.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
+
+
+def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, str]]:
+    """The verdicts for a JSON document. `takes_transactions` is yes, no or unknown."""
+    return [
+        {"network": line.target, "takes_transactions": line.facts.get("answer", "unknown"), "summary": line.summary}
+        for line in lines
+    ]
 
 
 def problems(paper: Paper, results: Sequence[CheckResult]) -> None:

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from typing import Any
 
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
+from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 
 _STYLE = {"error": "bold red", "warning": "yellow", "info": "dim"}
@@ -15,7 +18,7 @@ _GLYPH = {"error": "✗", "warning": "!", "info": "·"}
 _SHOWN = 8
 
 
-def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]]) -> str:
+def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Sequence[CheckResult] = ()) -> str:
     """A document with the clusters that were read and all findings. `summary` is the cause in one short sentence."""
     findings = [
         {
@@ -27,22 +30,31 @@ def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]]) -> str:
         for finding in diagnosis.findings
     ]
     roots = [finding.id for finding in diagnosis.roots]
-    return json.dumps({"clusters": clusters, "roots": roots, "findings": findings}, indent=1, ensure_ascii=False)
+    document = {"clusters": clusters, "ledgers": describe_ledgers(ledgers), "roots": roots, "findings": findings}
+    return json.dumps(document, indent=1, ensure_ascii=False)
 
 
 #: effects of a remedy's command, if it does more than read
 _DOES = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
 
 
-def text(paper: Paper, diagnosis: Diagnosis, *, looked_at: str, is_deployed: bool = True) -> None:
-    """Print each root cause with remedy and evidence, and a line for each consequence."""
+def text(
+    paper: Paper, diagnosis: Diagnosis, *, looked_at: str, is_deployed: bool = True, ledgers: Sequence[CheckResult] = ()
+) -> None:
+    """Print each root cause with remedy and evidence, a line for each consequence, and the verdicts that are not yes."""
+    doubtful = [line for line in ledgers if is_deployed and line.facts.get("answer") != "yes"]
     if not diagnosis.findings:
-        paper.line(("No problem found.", "green") if is_deployed else "Nothing is deployed.", f" {looked_at}")
+        headline = ("No problem found.", "" if doubtful else "green") if is_deployed else "Nothing is deployed."
+        paper.line(headline, f" {looked_at}")
+        for line in doubtful:
+            ledger_line(paper, [line])
         return
     for number, root in enumerate(diagnosis.roots, start=1):
         _print_cause(paper, number, root)
         _print_consequences(paper, diagnosis, root, 1)
         paper.line("")
+    for line in doubtful:
+        ledger_line(paper, [line])
     errors = sum(1 for finding in diagnosis.roots if finding.severity == "error")
     warnings = len(diagnosis.roots) - errors
     folded = len(diagnosis.findings) - len(diagnosis.roots)

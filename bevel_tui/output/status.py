@@ -6,7 +6,7 @@ import dataclasses
 import json
 from collections.abc import Iterable
 
-from bevel_tui.output.checks import ledger_line
+from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis
@@ -19,7 +19,7 @@ JSON_VERSION = 1
 def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: Iterable[CheckResult] = ()) -> None:
     """A block for each cluster with a row for each organization. The last line counts the problems.
 
-    `checks` contain the line about each network's ledger.
+    `checks` are the lines about the ledgers.
     """
     works = tuple(checks)
     for name, platform in zip(found.networks, found.platforms, strict=True):
@@ -45,15 +45,17 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: Iterable[C
         paper.line(
             f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"
         )
+    elif any(line.facts.get("answer", "yes") != "yes" for line in works):
+        paper.line("No problem found in what could be examined.")
     else:
         paper.line("No problem found.")
 
 
-def to_json(found: Overview, diagnosis: Diagnosis) -> str:
-    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, and the number of `problems`."""
+def to_json(found: Overview, diagnosis: Diagnosis, checks: Iterable[CheckResult] = ()) -> str:
+    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
-    return json.dumps(document, indent=2)
+    return json.dumps({**document, "ledgers": describe_ledgers(checks)}, indent=2)
 
 
 def ledger(row: OrganizationRow) -> str:

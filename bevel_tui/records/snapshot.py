@@ -263,6 +263,9 @@ class LedgerFigures:
     - `since`: seconds for which `height` has not changed, as observed.
     - `channels`: Fabric channels that the node has joined; None if it cannot report them.
     - `expected_channels`: channels that the network's document assigns to it.
+    - `channel`: the channel to which the figures apply. A node with channels has one record for each.
+    - `has_leader`: whether a voter leads or follows a leader; None for other nodes. Its `peers` are the other active voters.
+    - `block_age`: seconds from the newest block until `asked`, on a chain that makes blocks all the time.
     """
 
     cluster: str
@@ -276,6 +279,9 @@ class LedgerFigures:
     since: float = 0.0
     expected_channels: tuple[str, ...] = ()
     channels: tuple[str, ...] | None = None
+    channel: str = ""
+    has_leader: bool | None = None
+    block_age: float | None = None
 
 
 @with_config(_STRICT)

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from contextlib import AsyncExitStack
+
 from bevel_tui.gateways import external_dns
 from bevel_tui.kube.client import KubeClient, ref_of
 from bevel_tui.kube.contexts import read
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.external_dns_annotations import CREDENTIAL_KEYS
+from bevel_tui.sandbox.faults.partition import set_firewall
 
 
 async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
@@ -21,6 +24,16 @@ async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
         async with await KubeClient.connect(cluster.context, kubeconfig) as client:
             await client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": external_dns.NAMESPACE}})
             await client.apply({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
+
+
+async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
+    """Cut or heal all links between the clusters. `kubeconfig` must be that of a sandbox, which may run in another process."""
+    async with AsyncExitStack() as stack:
+        clients = {
+            context.name: await stack.enter_async_context(await KubeClient.connect(context.name, kubeconfig))
+            for context in read(kubeconfig).contexts
+        }
+        await set_firewall(clients, "*", is_cut=is_cut)
 
 
 async def break_something(kubeconfig: str) -> str:

@@ -39,6 +39,11 @@ def ledger(results: Iterable[CheckResult]) -> CheckResult | None:
     return next((result for result in reversed(list(results)) if result.id == "ledger-works"), None)
 
 
+def choose_ledger_state(line: CheckResult) -> str:
+    """The state whose sign stands before the line about a ledger."""
+    return "unknown" if line.facts.get("answer") == "unknown" and line.status != "failed" else line.status
+
+
 def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
     """Like `ledger`, but one for each network. The target of a result is the network's name."""
     return tuple({result.target: result for result in results if result.id == "ledger-works"}.values())

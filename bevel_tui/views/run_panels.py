@@ -14,7 +14,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsWaiting, RunFinished
 from bevel_tui.records.findings import Finding
 from bevel_tui.views import checks
-from bevel_tui.views.checks import ledger
+from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.run_drawing import draw_proof
 from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
 from bevel_tui.views.state import RunView
@@ -229,7 +229,8 @@ def ledger_line(found: CheckResult | None, canvas: Canvas, name: str = "Ledger")
     """Whether the ledger works, and between which nodes. Empty if no node was asked."""
     if found is None:
         return []
-    sign = (f"{glyph(found.status, unicode=canvas.unicode)} ", style(found.status))
+    state = choose_ledger_state(found)
+    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
     return wrap(canvas, (f"{name} ", "bold"), sign, clean(found.summary), hang=len(name) + 3)
 
 

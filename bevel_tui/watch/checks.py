@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.node_metrics import read_node_metrics
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.dns.addresses import locate_endpoints
 from bevel_tui.deploy.probe.reachability import LiveReach
@@ -26,7 +27,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerFigures, Snapshot
 from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
 from bevel_tui.watch.check_answers import Answers
 from bevel_tui.watch.planned_objects import read_past
@@ -35,6 +36,8 @@ if TYPE_CHECKING:
     from bevel_tui.watch.watch_one_cluster import Feed
 
 
+#: seconds between two readings of the nodes' metrics. A round of checks is too slow to show a partition within a minute
+_METRICS = 10.0
 #: format of evidence from a probe without separate facts (`platforms.ethereum.probes`)
 _BLOCK = re.compile(r"eth_blockNumber (\d+)")
 _PEERS = re.compile(r"net_peerCount (\d+)")
@@ -90,6 +93,7 @@ class Watched(Protocol):
 
     checks: Answers
     ledgers: dict[str, tuple[LedgerFigures, ...]]
+    metrics: dict[str, tuple[LedgerFigures, ...]]
 
     @property
     def kubeconfig(self) -> str | None:
@@ -106,6 +110,9 @@ class Watched(Protocol):
 
     def cluster_of(self, network: str, cluster: str) -> Feed | None:
         """Return the observed cluster that a network calls `cluster`, or None."""
+
+    def now(self) -> Snapshot:
+        """Return the current snapshot of all clusters."""
 
     def touch(self) -> None:
         """Report a change outside the clusters."""
@@ -124,6 +131,25 @@ async def probe_for_ever(watching: Watched, every: float) -> None:
         await asyncio.gather(*(probe_once(watching, network) for network in watching.networks()))
         await watching.investigate(every)
         await asyncio.sleep(every)
+
+
+async def read_metrics_for_ever(watching: Watched) -> None:
+    """Read the metrics of all nodes every few seconds."""
+    await watching.settled(5.0)
+    refused: set[tuple[str, str]] = set()
+    while True:
+        await read_metrics(watching, refused)
+        await asyncio.sleep(_METRICS)
+
+
+async def read_metrics(watching: Watched, refused: set[tuple[str, str]]) -> None:
+    """Read the metrics of all nodes once. For `refused`, see `read_node_metrics`."""
+    snapshot = watching.now()
+    for network in snapshot.networks:
+        feeds = (watching.cluster_of(network.name, cluster) for cluster in watching.names(network.name))
+        clients = {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
+        watching.metrics[network.name] = await read_node_metrics(snapshot, network, clients, refused)
+    watching.touch()
 
 
 async def probe_once(watching: Watched, network: Network) -> None:

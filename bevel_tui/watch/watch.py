@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any
 
+from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.rules.not_yet_created import at_work
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.guarded_client import GuardedClient
@@ -72,7 +73,9 @@ class Watching:
         #: one for each way to a cluster; several may lead to the same cluster
         self.feeds: dict[Way, Feed] = {}
         self.checks = Answers(time.monotonic)
+        #: figures from the checks by network and cluster, and from the nodes' metrics by network
         self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
+        self.metrics: dict[str, tuple[LedgerFigures, ...]] = {}
         self._named = bool(wanted.networks or wanted.contexts)
         self._preset_names = frozenset(network.name for network in wanted.networks)
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
@@ -83,7 +86,7 @@ class Watching:
         self._founding: dict[str, dict[str, str]] = {}
         self._tasks: dict[Way, asyncio.Task[None]] = {}
         self._changed = asyncio.Event()
-        self._prober: asyncio.Task[None] | None = None
+        self._probers: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Watching:
         from bevel_tui.kube.contexts import explain_missing_contexts, read
@@ -101,14 +104,15 @@ class Watching:
             for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
                 self._add_feed(hidden.name, str(hidden.file))
         if self.wanted.probe is not None:
-            from bevel_tui.watch.checks import probe_for_ever
+            from bevel_tui.watch.checks import probe_for_ever, read_metrics_for_ever
 
-            self._prober = asyncio.create_task(probe_for_ever(self, self.wanted.probe))
+            self._probers.append(asyncio.create_task(probe_for_ever(self, self.wanted.probe)))
+            self._probers.append(asyncio.create_task(read_metrics_for_ever(self)))
         return self
 
     async def __aexit__(self, *_: object) -> None:
         # the checks end first: they use the clients that the clusters' tasks close
-        for tasks in ([self._prober] if self._prober else [], list(self._tasks.values())):
+        for tasks in (self._probers, list(self._tasks.values())):
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
@@ -168,20 +172,21 @@ class Watching:
         """Return the current snapshot of all clusters."""
         self._update_feeds()
         clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
-        ledgers = tuple(figures for some in self.ledgers.values() for figures in some)
-        snapshot = Snapshot(time.time(), clusters, tuple(map(self._seen_facts, self._facts)), (), ledgers)
+        snapshot = Snapshot(time.time(), clusters, tuple(map(self._seen_facts, self._facts)))
         for network in snapshot.networks:
             if at_work(snapshot, network.name):
                 self.checks.at_work(network.name)
-        return replace(snapshot, checks=self.checks.all(snapshot))
+        snapshot = replace(snapshot, checks=self.checks.all(snapshot), ledgers=tuple(chain(*self.ledgers.values())))
+        return replace(snapshot, ledgers=_add_metrics(snapshot, tuple(chain(*self.metrics.values()))))
 
     async def probe(self, network: str | None = None) -> None:
         """Run the reachability checks of a network (None: of all networks) once."""
-        from bevel_tui.watch.checks import probe_once
+        from bevel_tui.watch.checks import probe_once, read_metrics
 
         await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
         probed_networks = [known_network for known_network in self.networks() if network in {None, known_network.name}]
         await asyncio.gather(*(probe_once(self, known_network) for known_network in probed_networks))
+        await read_metrics(self, set())
 
     async def investigate(self, within: float) -> None:
         """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
@@ -418,6 +423,21 @@ def _organization_namespaces(facts: NetworkFacts) -> frozenset[str | None]:
     return frozenset(step.namespace for step in facts.steps if step.organization and step.kind == "namespace")
 
 
+def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tuple[LedgerFigures, ...]:
+    """Return the figures of a snapshot's checks, with those of the `metrics` in their place where a node has both."""
+    by_node = {(one.network, one.organization, one.node, one.channel): one for one in snapshot.ledgers}
+    with_metrics = replace(snapshot, ledgers=(*metrics, *snapshot.ledgers))
+    for network in snapshot.networks:
+        is_changing = at_work(snapshot, network.name)
+        for figures in chain(*(state.figures for state in list_node_states(with_metrics, network))):
+            key = (network.name, figures.organization, figures.node, figures.channel)
+            checked = by_node.get(key, figures)
+            # the first node of a deployment has no peers, and is far ahead of those that join
+            if figures.channel or not is_changing:
+                by_node[key] = replace(figures, genesis=checked.genesis, since=checked.since)
+    return tuple(by_node.values())
+
+
 def _is_different(last: Snapshot, current: Snapshot) -> bool:
     return (
         len(last.clusters) != len(current.clusters)
@@ -442,9 +462,7 @@ async def take_snapshot(wanted: WatchScope, *, within: float = 15.0, probe: bool
     async with Watching(wanted) as watching:
         await watching.settled(within)
         if probe:
-            from bevel_tui.watch.checks import probe_once
-
-            await asyncio.gather(*(probe_once(watching, network) for network in watching.networks()))
+            await watching.probe()
         verdicts = await asyncio.gather(*(read_verdict(watching, network, within) for network in watching.networks()))
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in watching.networks()]

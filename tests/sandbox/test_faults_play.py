@@ -53,7 +53,7 @@ LASTING = {
 }
 #: of names: they need a deployment, and have a test of their own
 LATER = {"record-missing", "record-wrong", "external-dns-missing"}
-PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in SCRIPTS]
+PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in {*SCRIPTS, "partition"}]
 CLUSTERS = [f for f in FAULTS if f.script in SCRIPTS]
 #: a sandbox each: those that last are waited for together, and the fewer namespaces, the quicker each look
 _QUICK = [f for f in PLACED if f.code not in LASTING]
@@ -73,7 +73,7 @@ def test_each_fault_has_a_code_in_the_catalogue() -> None:
     assert {fault.code for fault in FAULTS} <= set(BY_CODE)
     assert len({fault.name for fault in FAULTS}) == len(FAULTS)
     assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in PLACED)
-    assert {fault.script for fault in FAULTS if fault.script} == {*SPACES, *SCRIPTS}
+    assert {fault.script for fault in FAULTS if fault.script} == {*SPACES, *SCRIPTS, "partition"}
 
 
 def objects(space: str) -> list[dict[str, Any]]:

@@ -9,7 +9,7 @@ separate steps (`cross_cluster_checks`).
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -45,6 +45,7 @@ class CheckSettings:
     - `inside`: also check from pods
     - `ready`: returns when an endpoint can be checked
     - `transaction`: send a transaction
+    - `judge`: returns the last line for all results, in place of their summary
     """
 
     reach: Reach
@@ -59,6 +60,7 @@ class CheckSettings:
     inside: bool = False
     ready: Ready | None = None
     transaction: bool = False
+    judge: Callable[[Sequence[CheckResult]], Awaitable[CheckResult | None]] | None = None
 
 
 async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
@@ -166,7 +168,10 @@ async def run_checks(asking: CheckSettings, access: Access, step: CheckStep) -> 
                 tell(sent)
         asking.rounds.end.leave(step.id)
         await asking.rounds.end.wait()
-        if (line := asking.rounds.proof(step.cluster, asking.plan.network_name)) is not None:
+        line = asking.rounds.proof(step.cluster, asking.plan.network_name)
+        if asking.judge is not None and asking.rounds.first(step.cluster):
+            line = await asking.judge([*asking.rounds.list_told(), *([line] if line else [])]) or line
+        if line is not None:
             tell(line)
         return summarize_results(results)
 

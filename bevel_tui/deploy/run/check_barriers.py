@@ -51,7 +51,7 @@ class CheckRounds:
         self.end = Barrier(members)
         self._results: dict[tuple[str, str, str], CheckResult] = {}
         self.looks: dict[str, Look] = {}
-        #: results about the ledger, from any vantage point
+        #: results from any vantage point
         self._ledger: dict[tuple[str, str, str, str], CheckResult] = {}
         #: endpoints by cluster, with the addresses that were found
         self.endpoints: dict[str, tuple[Endpoint, ...]] = {}
@@ -73,8 +73,11 @@ class CheckRounds:
 
     def told(self, result: CheckResult) -> None:
         """Add a result or a comparison to the summary of the ledger."""
-        if result.category == "ledger":
-            self._ledger[result.id, result.cluster, result.target, result.vantage] = result
+        self._ledger[result.id, result.cluster, result.target, result.vantage] = result
+
+    def list_told(self) -> list[CheckResult]:
+        """Return the newest result of every check, from this machine and from pods."""
+        return list(self._ledger.values())
 
     def first(self, cluster: str) -> bool:
         """Whether this cluster's step reports the results that concern all clusters."""

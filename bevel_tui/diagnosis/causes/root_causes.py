@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_noise_for
+from bevel_tui.diagnosis.causes.outage_causes import link_outages
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
@@ -24,6 +25,7 @@ from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
 from bevel_tui.diagnosis.rules.dependencies import Needs, Thing, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
+from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 
@@ -54,6 +56,7 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     unique: dict[str, Finding] = {}
     for finding in found:
         unique.setdefault(finding.id, finding)
+    outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in {OUTAGE, PARTITION}]
     findings_by_thing: dict[Thing, list[Finding]] = {}
     for finding in unique.values():
         findings_by_thing.setdefault(locate_finding(finding), []).append(finding)
@@ -94,6 +97,7 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     unreported_logs = [
         finding for key, finding in kept_findings.items() if finding.code == "POD-LOG" and key not in reported_findings
     ]
+    reported_findings = link_outages(needs, reported_findings, outages)
     ordered_findings = tuple(order_findings(_raise_warnings(_inherit_remedies(reported_findings))))
     return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, unreported_logs)))
 
@@ -298,8 +302,9 @@ def order_findings(findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
         return 1 + sum(weight(consequence) for consequence in under.get(finding.id, ()))
 
     def rank(finding: Finding, root: bool) -> tuple[int, bool, int, int, str]:
-        """Sort by severity. Among root causes, inaccessible clusters and those with consequences are first."""
-        deep = rank_as_cause(finding.code) if root else 0
+        """Sort by severity. Among root causes, inaccessible clusters and those with consequences are first. Among
+        consequences, an outage is."""
+        deep = rank_as_cause(finding.code) if root else -(finding.code in {OUTAGE, PARTITION})
         alone = root and deep > 0 and weight(finding) == 1
         return GRAVITY[finding.severity], alone, deep, -weight(finding), finding.id
 

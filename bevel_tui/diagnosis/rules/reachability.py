@@ -386,7 +386,8 @@ def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
     """Report LEDGER-* by comparing the nodes of each network."""
     by_network: dict[str, list[LedgerFigures]] = {}
     for figures in snapshot.ledgers:
-        by_network.setdefault(figures.network, []).append(figures)
+        if not figures.channel:  # the checks compare the nodes of a channel
+            by_network.setdefault(figures.network, []).append(figures)
     for name, nodes in by_network.items():
         network = next((n for n in snapshot.networks if n.name == name), None)
         yield from _report_missing_peers(nodes)

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects
+from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.pod_commands import Pods
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
 from bevel_tui.reachability.probe_pod.cluster_paths import Look
@@ -110,6 +111,8 @@ class Checks:
     ledger from the same genesis. `transaction_probe` then reports the newest block (fact ``block``)."""
     round_timers: Callable[[Network], RoundTimers] | None = None
     """If validators in several clusters let their timeouts grow while they lack a quorum."""
+    node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None
+    """Without them, the verdict on the ledger only counts ready pods."""
     health: HealthChecks | None = None
     compare: Sequence[Callable[[Iterable[CheckResult], str], list[CheckResult]]] = ()
     """(answers from all clusters, a cluster) -> differences between its nodes and the others."""

@@ -18,6 +18,7 @@ from bevel_tui.platforms.ethereum.consensus_limits import (
     quorum,
 )
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS, ethereum_roles
+from bevel_tui.platforms.ethereum.node_figures import describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.tessera_probe import tessera
@@ -194,6 +195,7 @@ CHECKS = Checks(
     asked_again=lambda network: frozenset({RPC} if _has_several_clusters(network) else ()),
     compare=(compare_ledgers, block_agreement.compare, mesh),
     common=_describe_ledger,
+    node_metrics=describe_metrics,
     health=pod_checks,
     transaction=_prove_transaction,
     private_transaction=_private_transaction,

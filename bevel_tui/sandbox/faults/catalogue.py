@@ -301,6 +301,7 @@ FAULTS: tuple[Fault, ...] = (
     Fault("cluster-dns", "CLUSTER-DNS", "the cluster's DNS server does not run", script="cluster_dns"),
     Fault("definition-clash", "CRD-NOTREADY", "a custom resource definition is not accepted", script="crd_clash"),
     Fault("conversion-down", "CRD-CONVERSION", "a conversion webhook does not run", script="conversion_down"),
+    Fault("partition", "NET-PARTITION", "a firewall drops all packets between the clusters", script="partition"),
     Fault("api-slow", "API-SLOW", "the API server takes seconds to answer", script="api_slow"),
     Fault("clock", "API-SKEW", "the cluster's clock is ten minutes ahead", script="clock"),
     Fault("denied", "AUTH-DENIED", "the user has no permissions in the cluster", script="denied"),

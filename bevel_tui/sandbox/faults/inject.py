@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import fnmatch
 from collections.abc import Mapping
+from functools import partial
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal
+from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.workloads.fault import Fault
 
 if TYPE_CHECKING:
@@ -40,6 +42,10 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
             world.troubles.heal(text)
 
         return heal
+    if fault.script == "partition" and fnmatch.filter(world.sites, target):
+        clients = {name: site.client for name, site in world.sites.items()}
+        await set_firewall(clients, target, is_cut=True)
+        return partial(set_firewall, clients, target, is_cut=False)
     healers = []
     cluster, slash, object_pattern = target.partition("/")
     for name, site in world.sites.items():

@@ -50,6 +50,12 @@ def reached_by_http(world: World, site: Site, namespace: str, url: str, accepts:
     return None
 
 
+def are_separated(first: Site, second: Site) -> bool:
+    """Whether neither cluster reaches the other's gateway. Nodes use a connection in both directions, whoever opened it."""
+    pairs = ((first, second), (second, first))
+    return first is not second and all(InsideFaults(one).path(f"127.101.{other.number}.1:443") for one, other in pairs)
+
+
 def _through_gateway(
     world: World, site: Site, host: str, port: int, route: Callable[..., Component | None] | None
 ) -> Component | None:

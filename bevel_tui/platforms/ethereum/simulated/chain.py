@@ -24,6 +24,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, rea
 from bevel_tui.platforms.ethereum.simulated import accounts, managers, transactions
 from bevel_tui.platforms.ethereum.simulated.programs import NodeKey, key_of, parse_integer, validators_of
 from bevel_tui.records.objects import MutableObject
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InsideFaults
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
@@ -128,6 +129,13 @@ class Ledger:
         """Update the chains after every change of a node's pod, so that their heights are correct after a loss of
         quorum."""
         site.view.listen(["Pod"], self._changed)
+        site.view.listen(["ConfigMap"], self._follow_firewall)
+
+    def _follow_firewall(self, _change: str, _kind: str, config_map: MutableObject) -> None:
+        if config_map["metadata"]["name"] == INSIDE:
+            self._links = (-1.0, {})
+            for genesis in {node.genesis for node in self.nodes()}:
+                self.update(genesis)
 
     def _changed(self, _change: str, _kind: str, pod: MutableObject) -> None:
         self._links = (-1.0, {})
@@ -404,8 +412,11 @@ class Ledger:
                 return in_cluster(self.world, site, host, port, namespace)
             except Unreachable:
                 return None
-        routes = (self.world.tcp_route(address, port) for address in sorted(addresses)) if self.world.tcp_route else ()
-        return next((component for component in routes if component is not None), None)
+        for address in sorted(addresses):
+            component = self.world.tcp_route(address, port) if self.world.tcp_route else None
+            if component is not None and (component.site is site or not InsideFaults(site).path(f"{address}:{port}")):
+                return component
+        return None
 
 
 def _is_admitted(node: Node, peer: Node) -> bool:

@@ -8,6 +8,7 @@ from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.fabric.health import channel_agreement
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates
+from bevel_tui.platforms.fabric.health.node_figures import describe_metrics
 from bevel_tui.platforms.fabric.health.probes import fabric_ca, fabric_grpc, fabric_operations
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.reachability.ledger_questions import Probe
@@ -67,6 +68,7 @@ CHECKS = Checks(
     is_synchronized=channel_agreement.is_synchronized,
     compare=(channel_agreement.compare,),
     common=channel_agreement.describe_channels,
+    node_metrics=describe_metrics,
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},
     find_exposures=find_exposures,

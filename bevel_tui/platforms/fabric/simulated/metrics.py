@@ -9,6 +9,7 @@ from bevel_tui.platforms.fabric.simulated.blocks import ORDERER_PORT, PEER_PORT,
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
 from bevel_tui.platforms.fabric.simulated.orderers import note_progress
 from bevel_tui.records.objects import Object
+from bevel_tui.sandbox.workloads.connections import are_separated
 from bevel_tui.sandbox.workloads.pod_requirements import environment
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
@@ -43,7 +44,9 @@ def _count_known_peers(world: World, channel: Channel, peer: RunningNode) -> int
     Peers of other organizations use its public name, and pass on that it is alive.
     """
     settings = [
-        _read_settings(node) for key, node in blocks.running_nodes(world, PEER_PORT).items() if key in channel.peers
+        _read_settings(node)
+        for key, node in blocks.running_nodes(world, PEER_PORT).items()
+        if key in channel.peers and not are_separated(peer.site, node.site)
     ]
     own_settings = _read_settings(peer)
     others = [other for other in settings if other.get("CORE_PEER_ID") != own_settings.get("CORE_PEER_ID")]
@@ -86,8 +89,9 @@ def _channel_metrics(
     if orderer in channel.orderers:
         note_progress(world, channel)
         consenters = blocks.find_quorum(world, channel, running, orderer)
-        leads = leader_of(channel, consenters) == orderer
-        yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters)}'
+        leader = leader_of(channel, consenters)
+        leads = leader == orderer
+        yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters) if leader else 0}'
         yield f'consensus_etcdraft_cluster_size{{channel="{name}"}} {len(channel.consenters)}'
         yield f'consensus_etcdraft_is_leader{{channel="{name}"}} {int(leads)}'
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'

@@ -1,0 +1,45 @@
+"""The state of a Besu node: its newest block, the age of that block, and its peers. Pure.
+
+Besu drops a silent peer after about 30 seconds [hyperledger/besu: ethereum/p2p, WireKeepAlive.java].
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bevel_tui.platforms.common.node_metrics import NodeMetrics
+from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.block_agreement import AGE
+from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
+from bevel_tui.records.network import Network
+from bevel_tui.records.snapshot import LedgerFigures
+
+_HEIGHT, _PEERS, _TIME = "ethereum_blockchain_height", "ethereum_peer_count", "besu_blockchain_chain_head_timestamp"
+_LINE = re.compile(rf"^({_HEIGHT}|{_PEERS}|{_TIME}) (\d+(?:\.\d+)?(?:[eE]\+?\d\d?)?)\s*$", re.MULTILINE)
+
+
+def describe_metrics(network: Network) -> NodeMetrics | None:
+    """None for GoQuorum, whose metrics do not have the time of a block."""
+    if not isinstance(network.platform, Besu):
+        return None
+    return NodeMetrics(
+        port=9545,
+        roles=frozenset({"validator", "member"}),
+        read_page=_read_page,
+        read_facts=_read_facts,
+        block_period=idle_period(network.platform),
+        longest_pause=longest_pause(network),
+    )
+
+
+def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
+    numbers = {name: int(float(number)) for name, number in _LINE.findall(page)}
+    if _HEIGHT not in numbers or _TIME not in numbers:
+        return []
+    return [replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])]
+
+
+def _read_facts(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFigures]:
+    return [replace(node, block_age=float(facts[AGE]))] if AGE in facts else []

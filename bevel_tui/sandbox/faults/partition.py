@@ -1,0 +1,31 @@
+"""A firewall between simulated clusters. This machine still reaches all of them.
+
+The rules are lines in the ConfigMap that describes the inside of each cluster, so another process can switch them, too.
+"""
+
+from __future__ import annotations
+
+import fnmatch
+from collections.abc import Mapping
+
+from bevel_tui.kube.client import KubeClient
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+
+
+async def set_firewall(clients: Mapping[str, KubeClient], pattern: str, *, is_cut: bool) -> None:
+    """Drop, or pass again, all packets between the clusters that match a shell pattern and every other cluster.
+
+    `clients` are by context, in the sandbox's order, which gives each cluster the number in its addresses.
+    """
+    for name, client in clients.items():
+        rules = [
+            f"127.10[12].{number}.*:* timeout"  # load balancers and nodes
+            for number, other in enumerate(clients, start=1)
+            if other != name and fnmatch.filter((name, other), pattern)
+        ]
+        config_map = await client.get(ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)) or {}
+        lines = [line for line in (config_map.get("data") or {}).get("paths", "").splitlines() if line not in rules]
+        metadata = {"name": INSIDE, "namespace": INSIDE_NAMESPACE}
+        data = {"paths": "\n".join(lines + rules if is_cut else lines)}
+        await client.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}, force=True)
