@@ -34,6 +34,7 @@ needs_jq = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 #: a peer with the blocks 3, 5 and 6
 PEER = """#!/bin/sh
 [ "$CORE_PEER_ADDRESS" != "$SILENT" ] || { echo 'Error: failed to connect to peer' >&2; exit 1; }
+[ "$SILENT" != once ] || ! mkdir "$HOME/refused" 2>/dev/null || { echo 'Error: connection refused' >&2; exit 1; }
 case "$*" in
   'channel getinfo'*) echo 'Blockchain info: {"height":7,"currentBlockHash":"GLKv"}' ;;
   'channel fetch 4 '*) cp "$BLOCKS/3.json" "$4" ;;
@@ -126,6 +127,14 @@ def test_another_peer_answers_for_a_silent_one(run: Any) -> None:
     problem, height, block = run(command, silent="peer0.supplychain-net:7051")
     assert problem["problem"] == "failed to connect to peer"
     assert {height["node"], block["node"]} == {"peer1.supplychain-net:7051"}
+
+
+@needs_jq
+def test_one_refused_connection_marks_no_peer(run: Any) -> None:
+    command = follow(-1)
+    command.environment["PEERS"] = "peer0.supplychain-net:7051 peer1.supplychain-net:7051"
+    height, block = run(replace(command, script=command.script.replace("sleep 2", "sleep 0")), silent="once")
+    assert {height["node"], block["node"]} == {"peer0.supplychain-net:7051"}
 
 
 @needs_jq

@@ -4,11 +4,18 @@
 # METRICS: addresses of operations services.
 is_before() { fetch "$1" "$2" && [ "$(show "$1" | jq -rs '.[-1].transactions[-1].time')" \< "$SINCE" ]; }
 failures=0
+await_peer() { # its height takes back its problem, although another peer gives the blocks
+  mkdir "$HOME/$1.$CORE_PEER_ADDRESS" 2>/dev/null || return 0
+  until height=$(ask_height "$1" 2>/dev/null); do sleep 10; done
+  rmdir "$HOME/$1.$CORE_PEER_ADDRESS"
+  tell_height "$1"
+}
 try_next_peer() { # ends the channel's process if nobody waits for new blocks
   problem "$1"
   failures=$((failures + 1))
   [ -n "$FOLLOW" ] || [ "$failures" -lt "$PEER_FAILURES" ] || exit 0
   sleep 2
+  [ -z "$FOLLOW" ] || await_peer "$1" &
   next_peer
 }
 follow() {

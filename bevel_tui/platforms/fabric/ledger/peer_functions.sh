@@ -13,7 +13,9 @@ next_peer() {
   case $peers in *' '*) peers="${peers#* } ${peers%% *}" ;; esac
   export CORE_PEER_ADDRESS="${peers%% *}"
 }
-height() { peer channel getinfo -c "$1" 2>"$HOME/$1.error" | sed -n 's/.*"height":\([0-9]*\).*/\1/p'; }
+ask_height() { peer channel getinfo -c "$1" | sed -n 's/.*"height":\([0-9]*\).*/\1/p' | grep .; }
+# an enforcer of NetworkPolicies refuses a new pod until it knows its address
+height() { ask_height "$1" 2>/dev/null || { sleep 2; ask_height "$1" 2>"$HOME/$1.error"; }; }
 tell_height() { printf '{"channel":"%s","node":"%s","height":%s}\n' "$1" "$CORE_PEER_ADDRESS" "$height"; }
 fetch() { peer channel fetch "$2" "$HOME/$1.block" -c "$1" >"$HOME/$1.error" 2>&1; }
 show() {
