@@ -242,7 +242,17 @@ CASES: dict[str, tuple[dict[str, Any], dict[str, Any], set[str]]] = {
         FABRIC, {**IDLE_FABRIC, "ledger_blockchain_height@all": {"*": steady(7), "peer": steady(5)}}, {"LedgerNodeLags"},
     ),
     "a peer knows no peers": (
-        FABRIC, {**IDLE_FABRIC, "gossip_membership_total_peers_known@all": {"peer": steady(0)}}, {"LedgerNodeWithoutPeers"},
+        FABRIC, {**IDLE_FABRIC, "gossip_membership_total_peers_known@all": {"peer": steady(0)}},
+        {"LedgerNodeWithoutPeers", "LedgerPartitioned"},
+    ),
+    "a firewall cuts off the cluster of a member": (
+        BESU,
+        {
+            **HEALTHY_BESU,
+            "ethereum_blockchain_height": {"*": rising(12), "member": until(41, "1000+12", "1480")},
+            "ethereum_peer_count": {"*": until(41, "4", "3"), "member": until(41, "4", "0")},
+        },
+        {"LedgerPartitioned"},
     ),
 }  # fmt: skip
 

@@ -95,7 +95,12 @@ def build_step(
     }
     targets = monitoring_chart.find_targets(network, organization, planned, program.ports, manifests)
     step = monitoring_chart.build_step(network, organization, program.chart, planned, targets, ledger)
-    return None if step is None else monitoring_chart.finish_step(step, build_manifests(step))
+    if step is None:
+        return None
+    homes = {o.cluster for o, role in zip(network.organizations, roles, strict=True) if role.validators + role.members}
+    if len(homes) > 1:
+        step = monitoring_chart.add_verdict_facts(step, partitionPause=max(60, math.ceil(longest_pause(network))))
+    return monitoring_chart.finish_step(step, build_manifests(step))
 
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
@@ -127,6 +132,10 @@ def build_rules(program: Program, values: Mapping[str, Any]) -> list[MutableObje
     ]
     if ledger["nodes"] > 1:
         rules.append(alert_rules.build_peers_rule(f"{program.peers}{nodes}"))
+    if "verdict" in values:  # a node need not be connected to all others, so its blocks must have stopped, too
+        local = "max by (bevel_network, bevel_cluster)"
+        stands = f"{local} ({height}) <= {local} ({height} offset {values['verdict']['partitionPause']}s)"
+        rules.append(alert_rules.build_partition_rule(f"{program.peers}{nodes}", "bevel_network", stands))
     if ledger["validators"] > 1:
         rules.append(alert_rules.build_quorum_rule(values, ledger["quorum"], ledger["validators"]))
     return rules

@@ -7,14 +7,14 @@ certificate.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard, monitoring_chart
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select_network
 from bevel_tui.platforms.common.monitoring.grafana_dashboard import CLUSTERS, Panel
 from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
-from bevel_tui.platforms.fabric.names import fabric_roles
+from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.placeholders import manifests
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object
@@ -38,7 +38,12 @@ def build_step(network: Network, organization: Organization, planned: Sequence[R
     )
     ledger = {"orderers": sum(fabric_roles(member).orderers for member in network.organizations)}
     step = monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger)
-    return None if step is None else monitoring_chart.finish_step(step, build_manifests(step))
+    if step is None:
+        return None
+    homes = {member.name: member.cluster for member in network.organizations if fabric_roles(member).peers}
+    spanning = [one.name for one in channels(network) if len({homes[n] for n in one.participants if n in homes}) > 1]
+    step = monitoring_chart.add_verdict_facts(step, spanningChannels=spanning)
+    return monitoring_chart.finish_step(step, build_manifests(step))
 
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
@@ -97,7 +102,26 @@ def build_rules(values: Mapping[str, Any]) -> list[MutableObject]:
             description="It gets missed blocks and private data from no other peer of channel {{ $labels.channel }}.",
             command="bevel-tui check",
         ),
+        *(_build_verdict_rules(values) if "verdict" in values else ()),
     ]
+
+
+def _build_verdict_rules(values: Mapping[str, Any]) -> Iterator[MutableObject]:
+    if names := values["verdict"]["spanningChannels"]:
+        selector = f'{select_network(values)[:-1]},channel=~"{"|".join(names)}"}}'
+        yield alert_rules.build_partition_rule(
+            f"gossip_membership_total_peers_known{selector}", "bevel_network, channel"
+        )
+    servers = f'{{namespace=~"{"|".join(values["namespaces"])}",deployment=~"cc-.+"}}'
+    yield build_alert(
+        "LedgerChaincodeDown",
+        f"max by (namespace, deployment) (kube_deployment_status_replicas_available{servers}) == 0",
+        minutes=2,
+        severity="critical",
+        summary="Chaincode server {{ $labels.deployment }} in {{ $labels.namespace }} does not run",
+        description="Its organization endorses no transaction. Those that need its signature fail.",
+        command="bevel-tui diagnose",
+    )
 
 
 def build_dashboard(values: Mapping[str, Any]) -> MutableObject:

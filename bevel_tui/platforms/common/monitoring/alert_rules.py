@@ -70,6 +70,25 @@ def build_peers_rule(peers: str) -> MutableObject:
     )
 
 
+def build_partition_rule(peers: str, ledger_labels: str, condition: str = "") -> MutableObject:
+    """The rule for a cluster whose nodes see no more nodes than it has, as in the verdict of `bevel-tui status`.
+
+    `peers` selects the nodes of ledgers that span several clusters. `condition` is PromQL with the same labels.
+    """
+    by = f"by ({ledger_labels}, bevel_cluster)"
+    # a node can have two series, if Prometheus finds it in two ways
+    nodes = f"count {by} (max by ({ledger_labels}, bevel_cluster, bevel_organization, bevel_node) ({peers}))"
+    return build_alert(
+        "LedgerPartitioned",
+        f"max {by} ({peers}) < {nodes}" + (f" and {condition}" if condition else ""),
+        minutes=1,
+        severity="critical",
+        summary="The nodes of cluster {{ $labels.bevel_cluster }} see no node in another cluster",
+        description="A firewall or a route separates the clusters, or the other nodes have stopped. Transactions fail.",
+        command="bevel-tui diagnose",
+    )
+
+
 def build_quorum_rule(values: Mapping[str, Any], needed: int, validators: int) -> MutableObject:
     """The rule for a ledger whose `validators` are all in this cluster. It stops with fewer than `needed` of them."""
     running = select(bevel_network=values["network"], bevel_role="validator")

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, release_id
 from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods
@@ -149,6 +150,12 @@ def build_step(
         },
         about="how Prometheus and Grafana find the nodes",
     )
+
+
+def add_verdict_facts(step: ReleaseStep, **facts: object) -> ReleaseStep:
+    """Add the numbers for the alerts about partitions and contracts. A running release gets them as a correction."""
+    correction = Correction("partition-alerts", "No alert fires when the clusters cannot reach each other.")
+    return mark_correction(correction, step, replace(step, values={**step.values, "verdict": facts}))
 
 
 def finish_step(step: ReleaseStep, manifests: Sequence[Object]) -> ReleaseStep:
