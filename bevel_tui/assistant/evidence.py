@@ -17,12 +17,14 @@ from pydantic import BaseModel, Field
 
 from bevel_tui import api
 from bevel_tui.api.evidence import open_reader, read_secret_values
+from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
+from bevel_tui.reachability.ledger_check_verdict import WORKS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.masking.object_masking import mask_object
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.objects import Object, get_metadata, get_name, get_namespace, get_spec
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.assistant_text import bound_lines, describe_findings, mask_lines
+from bevel_tui.views.assistant_text import bound_lines, describe_findings, describe_nodes, mask_lines
 from bevel_tui.views.object_health import health
 
 #: bytes of an answer
@@ -44,6 +46,8 @@ _REDUCED = "A snapshot has only the kinds, fields and log lines that the diagnos
 
 ClusterName = Annotated[str, Field(description="Name of a cluster, as the tool `network` lists it.")]
 ApiVersion = Annotated[str | None, Field(description="Needed for custom resources, for example cert-manager.io/v1.")]
+Contains = Annotated[str, Field(description="Keep only lines with this text, in any case.")]
+Skip = Annotated[int, Field(ge=0, description="Leave out the first lines, to continue an answer that was cut.")]
 
 
 class ToolAnswer(BaseModel):
@@ -70,49 +74,63 @@ class Evidence:
         self._taken = 0.0
         self._secret_values: set[str] = set()
 
-    async def diagnose(self) -> ToolAnswer:
-        """The problems that bevel-tui finds: root causes with remedies and evidence, and their consequences. Start here."""
+    async def diagnose(self, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
+        """Whether each ledger takes transactions, then the root causes with remedies, evidence and consequences. Start here."""
         snapshot = await self._read_snapshot()
-        return self._answer(describe_findings(snapshot, api.diagnose(snapshot, kubeconfig=self._kubeconfig)))
+        diagnosis = api.diagnose(snapshot, kubeconfig=self._kubeconfig)
+        return self._answer(describe_findings(snapshot, diagnosis), contains, skip)
 
-    async def network(self) -> ToolAnswer:
+    async def network(self, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
         """The clusters, the height and peers of each ledger node, the Helm releases, and the preset of each network."""
         snapshot = await self._read_snapshot()
         lines = [
             f"cluster {c.cluster}: context {c.context}, {c.access.state} {c.access.message}" for c in snapshot.clusters
         ]
-        for node in snapshot.ledgers:
-            lines.append(
-                f"node {node.cluster}/{node.organization}/{node.node}: height {node.height}, peers {node.peers}"
-            )
+        lines += describe_nodes(snapshot)
         for network in snapshot.networks:
             lines += [f"preset of network {network.name}:", network.document]
         for cluster in snapshot.clusters:
             for release in cluster.releases:
                 place = f"{cluster.cluster}/{release.namespace}/{release.name}"
                 lines.append(f"release {place}: revision {release.revision}, {release.status} {release.description}")
-        return self._answer(lines)
+        return self._answer(lines, contains, skip)
 
     async def list_objects(
-        self, cluster: ClusterName, kind: str, namespace: str | None = None, api_version: ApiVersion = None
+        self,
+        cluster: ClusterName,
+        kind: str,
+        namespace: str | None = None,
+        api_version: ApiVersion = None,
+        contains: Contains = "",
+        skip: Skip = 0,
     ) -> ToolAnswer:
         """One line for each Kubernetes object of any kind, with its state. Without a namespace: in all namespaces."""
         lines = []
-        for obj in await self._list(await self._find_cluster(cluster), kind, namespace, api_version):
+        place = await self._find_cluster(cluster)
+        for obj in await self._list(place, kind, namespace, api_version):
             state = health(obj)
             lines.append(
                 f"{_name_object(obj)} {state.state} {state.note} created {get_metadata(obj).get('creationTimestamp')}"
             )
-        return self._answer(lines)
+        return self._answer(lines, contains, skip, gap=self._describe_gap(place, kind, namespace))
 
     async def get_object(
-        self, cluster: ClusterName, kind: str, name: str, namespace: str | None = None, api_version: ApiVersion = None
+        self,
+        cluster: ClusterName,
+        kind: str,
+        name: str,
+        namespace: str | None = None,
+        api_version: ApiVersion = None,
+        contains: Contains = "",
+        skip: Skip = 0,
     ) -> ToolAnswer:
         """One whole Kubernetes object as YAML, with arguments and the data of a ConfigMap. A Secret has only its keys."""
         obj = await self._get(await self._find_cluster(cluster), kind, namespace, name, api_version)
         # YAML escapes and folds long strings, after which the mask would not recognize a secret in them
         masked = self._make_redaction().tree("", mask_object(obj))
-        return self._answer(yaml.safe_dump(masked, sort_keys=False, width=200).splitlines(), is_masked=True)
+        return self._answer(
+            yaml.safe_dump(masked, sort_keys=False, width=200).splitlines(), contains, skip, is_masked=True
+        )
 
     async def logs(
         self,
@@ -121,7 +139,7 @@ class Evidence:
         pod: str,
         container: Annotated[str | None, Field(description="Default: the first container.")] = None,
         previous: Annotated[bool, Field(description="Read the run before the last restart.")] = False,
-        contains: Annotated[str, Field(description="Keep only lines with this text, in any case.")] = "",
+        contains: Contains = "",
         lines: Annotated[int, Field(ge=1, le=_LOG_LINES)] = 100,
     ) -> ToolAnswer:
         """The last lines of any container's log, also of a healthy one. Repeated lines are folded."""
@@ -134,23 +152,27 @@ class Evidence:
                 Code.USAGE, f"Pod {pod} has no container {container}.", remedy=f"Use one of: {', '.join(names)}."
             )
         log = place.logs.get(f"{namespace}/{pod}/{container}", ())
+        gap = "" if self._is_live else "a snapshot has only the log lines that the diagnosis reads"
         if self._is_live:
             async with open_reader(place, self._kubeconfig) as reader:
                 log = await reader.read_log(namespace, pod, container, previous=previous, tail=_LOG_LINES)
         # The filter sees masked lines, or its hits would tell a secret letter by letter.
         masked = mask_lines(log, self._make_redaction())
         folded = list(_fold_repeats(line for line in masked if contains.lower() in line.lower()))
-        return self._answer(folded[-lines:], keeps_end=True, is_cut=len(folded) > lines, is_masked=True)
+        return self._answer(folded[-lines:], gap=gap, keeps_end=True, is_cut=len(folded) > lines, is_masked=True)
 
     async def events(
         self,
         cluster: ClusterName,
         namespace: str | None = None,
         name: Annotated[str, Field(description="Keep only events about objects whose name contains this text.")] = "",
+        contains: Contains = "",
+        skip: Skip = 0,
     ) -> ToolAnswer:
         """Kubernetes events, the newest first."""
         lines = []
-        for event in await self._list(await self._find_cluster(cluster), "Event", namespace, None):
+        place = await self._find_cluster(cluster)
+        for event in await self._list(place, "Event", namespace, None):
             about = event.get("involvedObject") or {}
             if name in str(about.get("name")):
                 when = event.get("lastTimestamp") or event.get("eventTime")
@@ -158,9 +180,11 @@ class Evidence:
                 lines.append(
                     f"{when} {event.get('type')} {event.get('reason')} x{event.get('count') or 1} {subject}: {event.get('message')}"
                 )
-        return self._answer(sorted(lines, reverse=True))
+        return self._answer(
+            sorted(lines, reverse=True), contains, skip, gap=self._describe_gap(place, "Event", namespace)
+        )
 
-    async def changes(self, cluster: ClusterName) -> ToolAnswer:
+    async def changes(self, cluster: ClusterName, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
         """How objects differ from their Helm releases in namespaces with problems, then who wrote which object last."""
         snapshot = await self._read_snapshot()
         place = await self._find_cluster(cluster)
@@ -175,17 +199,23 @@ class Evidence:
             for kind in _WRITTEN_KINDS:
                 objects = await self._list(place, kind, namespace, None, reads_secrets=False)
                 writes += [f"{_describe_last_write(obj)} {kind} {_name_object(obj)}" for obj in objects]
-        return self._answer([*differences, *sorted(writes, reverse=True)[:50]], is_cut=len(writes) > 50)
+        note = "" if differences else "No difference is known. Only releases in namespaces with problems are compared."
+        gap = self._describe_gap(place, "StatefulSet", None)
+        return self._answer([*differences, *sorted(writes, reverse=True)], contains, skip, note=note, gap=gap)
 
-    async def checks(self) -> ToolAnswer:
+    async def checks(self, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
         """The reachability checks from this machine: DNS, connection, TLS and the ledger's protocol. Problems come first."""
         lines = []
-        for check in sorted((await self._read_snapshot()).checks, key=lambda check: _ORDER[check.status]):
+        snapshot = await self._read_snapshot()
+        checks = [check for check in snapshot.checks if check.id != WORKS]
+        for check in sorted(
+            [*(list_ledger_lines(snapshot) if checks else ()), *checks], key=lambda check: _ORDER[check.status]
+        ):
             lines.append(f"{check.status} {check.id} {check.cluster} {check.target}: {check.summary}")
             if check.status in ("failed", "warning"):
                 lines += [f"  {line}" for line in (*check.evidence, check.remedy) if line]
         note = "Checks from inside a cluster start a pod, so the user must run them: bevel-tui check --from clusters"
-        return self._answer(lines, note=note)
+        return self._answer(lines, contains, skip, note=note, gap="" if checks else "no check has run")
 
     def mask(self, text: str) -> str:
         """The text without secrets, for an error."""
@@ -197,22 +227,43 @@ class Evidence:
     def _answer(
         self,
         lines: Iterable[str],
+        contains: str = "",
+        skip: int = 0,
         *,
         note: str = "",
+        gap: str = "",
         keeps_end: bool = False,
         is_cut: bool = False,
         is_masked: bool = False,
     ) -> ToolAnswer:
-        bounded = bound_lines(
-            lines if is_masked else mask_lines(lines, self._make_redaction()), LIMIT, keeps_end=keeps_end
-        )
+        """`gap` says why lines may exist that were not recorded. Without it, an empty answer means that there are none."""
+        # The filter sees masked lines, or its hits would tell a secret letter by letter.
+        masked = lines if is_masked else mask_lines(lines, self._make_redaction())
+        selected = [line for line in masked if contains.lower() in line.lower()][skip:]
+        bounded = bound_lines(selected, LIMIT, keeps_end=keeps_end)
         is_cut = is_cut or bounded.cut_count > 0
-        notes = (
-            note,
-            "The answer was cut. Ask a narrower question." if is_cut else "",
-            "" if self._is_live else _REDUCED,
-        )
+        notes = [note, "" if self._is_live else _REDUCED]
+        if not selected:
+            notes.insert(0, f"Not recorded: {gap}." if gap else "There are none.")
+        elif len(bounded.lines) < len(selected) and not keeps_end:
+            notes.insert(
+                0, f"The answer was cut. Narrow it with contains, or go on with skip={skip + len(bounded.lines)}."
+            )
+        elif is_cut:
+            notes.insert(
+                0, "Earlier lines were left out. Use contains or lines." if keeps_end else "Long lines were shortened."
+            )
         return ToolAnswer(untrusted_data=list(bounded.lines), is_cut=is_cut, note=" ".join(filter(None, notes)))
+
+    def _describe_gap(self, cluster: ClusterSnapshot, kind: str, namespace: str | None) -> str:
+        """Why objects may exist that a saved snapshot does not have. Empty if it has them all."""
+        if self._is_live:
+            return ""
+        if not any(map(cluster.knows, _match_kinds(cluster, kind))):
+            return "the snapshot does not have this kind"
+        if cluster.namespaces and namespace not in cluster.namespaces:
+            return "the snapshot has only the namespaces of the networks"
+        return ""
 
     async def _read_snapshot(self, *, may_be_old: bool = False) -> Snapshot:
         async with self._lock:
@@ -260,6 +311,8 @@ class Evidence:
                 (o for o in await self._list(cluster, kind, namespace, api_version) if get_name(o) == name), None
             )
         if obj is None:
+            if gap := self._describe_gap(cluster, kind, namespace):
+                raise BevelError(Code.USAGE, f"{kind} {name} is not recorded: {gap}.", remedy=_REDUCED)
             place = f"namespace {namespace}" if namespace else "the cluster"
             raise BevelError(
                 Code.USAGE, f"There is no {kind} {name} in {place}.", remedy="" if self._is_live else _REDUCED

@@ -45,7 +45,7 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: Iterable[C
         paper.line(
             f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"
         )
-    elif any(line.facts.get("answer", "yes") != "yes" for line in works):
+    elif any(line.facts.get("answer") == "unknown" for line in works):
         paper.line("No problem found in what could be examined.")
     else:
         paper.line("No problem found.")

@@ -59,7 +59,7 @@ class Access:
 @dataclass(frozen=True, slots=True)
 class ReleaseState:
     """The newest revision of a Helm release. `modified` is seconds since the epoch. `description` is Helm's message;
-    it is read only for releases that are not ``deployed``."""
+    it is read only for releases that are not ``deployed``. `revisions` are those of its corrections, by name."""
 
     namespace: str
     name: str
@@ -68,6 +68,7 @@ class ReleaseState:
     modified: float | None = None
     network: str | None = None
     description: str = ""
+    revisions: Mapping[str, int] = field(default_factory=dict, hash=False)
 
 
 @with_config(_STRICT)
@@ -187,7 +188,8 @@ class PlannedStep:
     """The parts of a planned step that links between findings need.
 
     `renders` and `produces` are objects in `cluster` as ``Kind/namespace/name``; the namespace is empty for
-    cluster-scoped ones. `needs` are step ids.
+    cluster-scoped ones. `needs` are step ids. `corrections` are (name, revision, whether it is for security) of
+    those that a running release can lack.
     """
 
     id: str
@@ -200,6 +202,7 @@ class PlannedStep:
     renders: tuple[str, ...] = ()
     produces: tuple[str, ...] = ()
     managed: bool = True
+    corrections: tuple[tuple[str, int, bool], ...] = ()
 
 
 @with_config(_STRICT)

@@ -8,11 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
+from bevel_tui.diagnosis.rules.verdict import judge_ledger
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.masking.object_masking import mask_embedded
 from bevel_tui.records.masking.redaction import Redaction
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, Snapshot
 from bevel_tui.views.state_labels import clean
 
 RULES = """\
@@ -62,6 +64,7 @@ def describe_findings(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[str]
     for network in snapshot.networks:
         organizations = ", ".join(f"{name} in {cluster}" for name, cluster in network.organizations.items())
         yield f"network {network.name} ({network.platform}): {organizations}"
+        yield f"ledger of {network.name}: {judge_ledger(snapshot, network).sentence}"
     for cluster in snapshot.clusters:
         unread = f"; not read: {', '.join(cluster.unreadable)}" if cluster.unreadable else ""
         yield f"cluster {cluster.cluster}: {cluster.access.state}, Kubernetes {cluster.access.version or 'unknown'}{unread}"
@@ -88,6 +91,25 @@ def describe_findings(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[str]
             yield f"  consequence {finding.code} {place}: {get_short_cause(finding)}"
         elif counts[root] == _CONSEQUENCES + 1:
             yield "  (further consequences are left out)"
+
+
+def describe_nodes(snapshot: Snapshot) -> Iterator[str]:
+    """Each node with the state of its pod, and what it reports about each of its channels."""
+    for network in snapshot.networks:
+        for state in list_node_states(snapshot, network):
+            node = state.node
+            place = (state.cluster, node.organization, node.release)
+            all_figures = state.figures or [f for f in snapshot.ledgers if (f.cluster, f.organization, f.node) == place]
+            reports = "; ".join(map(_describe_figures, all_figures)) or "height and peers not recorded"
+            pod = "not examined" if state.state == "unseen" else state.state
+            yield f"node {'/'.join(place)} ({node.role}, {pod})" + ("" if node.role == "chaincode" else f": {reports}")
+
+
+def _describe_figures(figures: LedgerFigures) -> str:
+    numbers = (("height", figures.height), ("peers", figures.peers))
+    parts = [f"{name} {'not recorded' if number is None else number}" for name, number in numbers]
+    parts += ["no leader"] if figures.has_leader is False else []
+    return (f"channel {figures.channel}: " if figures.channel else "") + ", ".join(parts)
 
 
 def write_prompt(snapshot: Snapshot, diagnosis: Diagnosis, secret_values: tuple[str, ...] = ()) -> str:

@@ -9,6 +9,7 @@ import asyncio
 from collections.abc import Mapping
 from typing import Any
 
+from bevel_tui.clusters.labels import read_stored_revisions
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_namespace, get_spec
@@ -46,6 +47,7 @@ def read_releases(
             modified=float(stamp) if stamp.isdigit() else None,
             network=labels.get(label),
             description=words.get(f"{key[0]}/{meta['name']}", ""),
+            revisions=read_stored_revisions(labels),
         )
     for obj in (obj for several in objects.values() for obj in several):
         release, place = get_annotations(obj).get(HELM_RELEASE), obj["metadata"].get("namespace")

@@ -177,6 +177,12 @@ async def test_a_saved_snapshot_answers_every_tool(tmp_path):
         assert "password=******" in await read(client, "logs", **here, pod="node-0")
         for tool, arguments in (("events", here), ("changes", {"cluster": "east"}), ("checks", {})):
             assert (await ask(client, tool, **arguments))["note"]
+        assert (await ask(client, "list_objects", **here, kind="pods", contains="other"))["note"].startswith(
+            "There are none"
+        )
+        assert (await ask(client, "list_objects", **here, kind="CronJob"))["note"].startswith("Not recorded")
+        whole, rest = [(await ask(client, "diagnose", skip=skip))["untrusted_data"] for skip in (0, 2)]
+        assert rest == whole[2:] != []
 
 
 def test_a_missing_package_is_a_usage_error():

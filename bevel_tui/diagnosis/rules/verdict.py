@@ -89,7 +89,7 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Verdict:
         return Verdict("unknown", "the snapshot does not describe its nodes")
     is_changing = at_work(snapshot, network.name)
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
-        return Verdict("no", "its nodes are not deployed", nodes=states)
+        return Verdict("no", "no node is installed", nodes=states)
     judge = _Judge(snapshot, shape, states)
     verdicts = list(judge.judge_services())
     refusals = [verdict for verdict in verdicts if verdict.answer == "no"]
@@ -262,12 +262,12 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     cluster = min(network.clusters, default="")
     base = line or CheckResult(id=WORKS, cluster=cluster, target=network.name, status="ok", summary="")
     changes: dict[str, object] = {"summary": verdict.sentence, "facts": {**base.facts, "answer": verdict.answer}}
-    if verdict.answer == "no" or verdict.broken_links:
+    if verdict.stopped or verdict.broken_links:
         remedy = "To find the cause, run bevel-tui diagnose."
         changes |= {"status": "failed", "code": "ledger-not-everywhere", "remedy": base.remedy or remedy}
     elif line is not None and (line.status == "failed" or (line.status, verdict.answer) == ("warning", "yes")):
         changes["summary"] = line.summary
-    elif verdict.answer == "unknown":
+    elif verdict.answer != "yes":
         changes["status"] = "skipped" if base.status == "ok" else base.status
     elif line is not None:
         has_sent = any(check.id == TRANSACTION and check.status == "ok" for check in snapshot.checks)
