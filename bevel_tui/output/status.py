@@ -4,25 +4,28 @@ from __future__ import annotations
 
 import dataclasses
 import json
-from collections.abc import Iterable
 
+from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
 from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
-from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.state_labels import glyph, plural, style, word
+from bevel_tui.views.state_labels import few, glyph, plural, style, word
 
 JSON_VERSION = 1
+_NONE = Snapshot(0.0)
 
 
-def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: Iterable[CheckResult] = ()) -> None:
-    """A block for each cluster with a row for each organization. The last line counts the problems.
-
-    `checks` are the lines about the ledgers.
-    """
-    works = tuple(checks)
+def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: object = (), snapshot: Snapshot = _NONE) -> None:
+    """The verdict on each ledger, then a block for each cluster with a row for each organization. The last line counts the problems."""
+    works = list_ledger_lines(snapshot)
     for name, platform in zip(found.networks, found.platforms, strict=True):
+        if name in found.stopped:
+            paper.line("Network ", (name, "bold"), f" ({platform}) is stopped, and its data is kept")
+            paper.line(f"  To resume it: bevel-tui deploy {name}")
+            paper.line(f"  To delete its data: bevel-tui destroy {name} --purge-data")
+            continue
         paper.line("Network ", (name, "bold"), f" ({platform})")
         ledger_line(paper, [result for result in works if result.target == name])
     if not found.networks:
@@ -41,6 +44,9 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: Iterable[C
     errors = sum(finding.severity == "error" for finding in diagnosis.roots)
     warnings = sum(finding.severity == "warning" for finding in diagnosis.roots)
     paper.line("")
+    for network, corrections in _list_corrections(snapshot).items():
+        names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
+        paper.line(f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network} --corrections")
     if errors or warnings:
         paper.line(
             f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"
@@ -51,11 +57,34 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: Iterable[C
         paper.line("No problem found.")
 
 
-def to_json(found: Overview, diagnosis: Diagnosis, checks: Iterable[CheckResult] = ()) -> str:
-    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, and the number of `problems`."""
+def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot = _NONE) -> str:
+    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `corrections`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
-    return json.dumps({**document, "ledgers": describe_ledgers(checks)}, indent=2)
+    document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
+    document["corrections"] = [
+        {"network": network, "name": name, "security": is_security}
+        for network, corrections in _list_corrections(snapshot).items()
+        for name, is_security in corrections.items()
+    ]
+    return json.dumps(document, indent=2)
+
+
+def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
+    """By network: the corrections that its running releases lack, and whether they are for security. Those come first."""
+    releases = {(c.cluster, r.namespace, r.name): r for c in snapshot.clusters for r in c.releases if r.revision}
+    by_network = {}
+    for network in snapshot.networks:
+        missing = {
+            (not is_security, name)
+            for step in network.steps
+            if (release := releases.get((step.cluster, step.namespace or "", step.release or "")))
+            for name, revision, is_security in step.corrections
+            if release.network == network.name and release.revisions.get(name, 0) < revision
+        }
+        if missing:
+            by_network[network.name] = {name: not is_ordinary for is_ordinary, name in sorted(missing)}
+    return by_network
 
 
 def ledger(row: OrganizationRow) -> str:

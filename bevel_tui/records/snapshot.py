@@ -15,7 +15,6 @@ from pydantic import ConfigDict, with_config
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Object, get_metadata
-from bevel_tui.records.shell import quoted
 
 #: unknown fields in a saved snapshot are errors
 _STRICT = ConfigDict(extra="forbid")
@@ -248,13 +247,6 @@ class NetworkFacts:
     steps: tuple[PlannedStep, ...] = ()
     endpoints: tuple[PlannedEndpoint, ...] = ()
     other_contexts: tuple[str, ...] = ()
-
-    def with_contexts(self, command: str) -> str:
-        """A command with the contexts of this machine, if it uses the preset that is stored in the cluster."""
-        preset = f"--preset {self.name}.from-cluster.yaml"
-        return command.replace(
-            preset, " ".join([preset, *(f"--context {quoted(context)}" for context in self.other_contexts)])
-        )
 
 
 @with_config(_STRICT)

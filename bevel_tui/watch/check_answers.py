@@ -37,6 +37,10 @@ class Answers:
         """Store the results of a round for one cluster. They replace those of the previous round."""
         self._rounds[network, cluster] = (began, results)
 
+    def forget(self, network: str) -> None:
+        """Delete the results of a network."""
+        self._rounds = {key: answers for key, answers in self._rounds.items() if key[0] != network}
+
     def at_work(self, network: str) -> None:
         """Record that a deployment of the network is running now."""
         self._worked[network] = self._clock()

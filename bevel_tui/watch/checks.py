@@ -99,8 +99,8 @@ class Watched(Protocol):
     def kubeconfig(self) -> str | None:
         """The kubeconfig of all clusters without one of their own."""
 
-    def networks(self) -> tuple[Network, ...]:
-        """Return the networks that are known now."""
+    def running_networks(self) -> tuple[Network, ...]:
+        """Return the networks that are known now, without the stopped ones."""
 
     def founding(self, network: str) -> Mapping[str, str] | None:
         """Return the recorded state of a network, or None if no cluster has it."""
@@ -128,7 +128,7 @@ async def probe_for_ever(watching: Watched, every: float) -> None:
     """Check all networks in parallel, in rounds with a pause of `every` seconds."""
     await watching.settled(5.0)
     while True:
-        await asyncio.gather(*(probe_once(watching, network) for network in watching.networks()))
+        await asyncio.gather(*(probe_once(watching, network) for network in watching.running_networks()))
         await watching.investigate(every)
         await asyncio.sleep(every)
 

@@ -9,6 +9,7 @@ from bevel_tui.network.history import Past, of_data, resolve_network
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
+from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, PlannedStep, object_key
 from bevel_tui.records.steps import (
@@ -144,6 +145,7 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> PlannedStep | N
         cluster, produces = step.target_cluster, (_make_key(step.target_object),)
     elif not isinstance(step, HandoffStep):
         return None
+    corrections = list_missing_corrections(step, {}) if isinstance(step, ReleaseStep) and step.managed else ()
     return PlannedStep(
         step.id,
         step.kind,
@@ -155,4 +157,5 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> PlannedStep | N
         renders,
         produces,
         step.managed,
+        tuple((one.name, one.revision, one.is_security) for one in corrections),
     )

@@ -15,14 +15,16 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any
 
+from bevel_tui.clusters.state.recorded_state import list_stopped_presets
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
-from bevel_tui.diagnosis.rules.not_yet_created import at_work
+from bevel_tui.diagnosis.rules.not_yet_created import at_work, is_stopped
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.guarded_client import GuardedClient
+from bevel_tui.network.context_option import use_access_of
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import organizations_in, seen_by
-from bevel_tui.network.recorded_domains import has_example_domains, use_recorded_domains
+from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_mutable
@@ -79,6 +81,8 @@ class Watching:
         self._named = bool(wanted.networks or wanted.contexts)
         self._preset_names = frozenset(network.name for network in wanted.networks)
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
+        #: presets that were the deployed ones, and so follow later deployments
+        self._followed: set[str] = set()
         self._facts: dict[str, NetworkFacts] = {}
         self._shown_facts: dict[str, tuple[NetworkFacts, dict[str, str], dict[str, str], NetworkFacts]] = {}
         self._inventories: dict[str, str] = {}
@@ -129,6 +133,12 @@ class Watching:
             for network in self._documents.values()
         )
 
+    def running_networks(self) -> tuple[Network, ...]:
+        """Return the networks without those that are stopped."""
+        snapshot = self.now()
+        stopped = {facts.name for facts in snapshot.networks if is_stopped(snapshot, facts)}
+        return tuple(network for network in self.networks() if network.name not in stopped)
+
     def founding(self, network: str) -> Mapping[str, str] | None:
         """Return the recorded state of a network, or None if no cluster has it."""
         return self._founding.get(network)
@@ -176,6 +186,11 @@ class Watching:
         for network in snapshot.networks:
             if at_work(snapshot, network.name):
                 self.checks.at_work(network.name)
+            elif is_stopped(snapshot, network):  # perhaps since its last checks
+                self.checks.forget(network.name)
+                self.ledgers = {
+                    key: some for key, some in self.ledgers.items() if not key.startswith(f"{network.name}/")
+                }
         snapshot = replace(snapshot, checks=self.checks.all(snapshot), ledgers=tuple(chain(*self.ledgers.values())))
         return replace(snapshot, ledgers=_add_metrics(snapshot, tuple(chain(*self.metrics.values()))))
 
@@ -184,7 +199,9 @@ class Watching:
         from bevel_tui.watch.checks import probe_once, read_metrics
 
         await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
-        probed_networks = [known_network for known_network in self.networks() if network in {None, known_network.name}]
+        probed_networks = [
+            known_network for known_network in self.running_networks() if network in {None, known_network.name}
+        ]
         await asyncio.gather(*(probe_once(self, known_network) for known_network in probed_networks))
         await read_metrics(self, set())
 
@@ -284,12 +301,9 @@ class Watching:
                 if name in self._documents:
                     self._facts[name] = build_network_facts(self._documents[name], self._facts[name].document, recorded)
                     self._changed.set()
-        for name, document in inventories.items():
+        unknown = {name: data for name, data in founding.items() if name not in self._facts and name not in inventories}
+        for name, document in (list_stopped_presets(unknown) | inventories).items():
             preset_network = self._documents.get(name) if name in self._preset_names else None
-            if preset_network is not None and not (
-                preset_network.has_undecided_domains or has_example_domains(preset_network)
-            ):
-                continue  # the user's preset takes precedence over an inventory
             if self._inventories.get(name) == document:
                 continue
             self._inventories[name] = document
@@ -301,9 +315,12 @@ class Watching:
                     self._changed.set()
                 continue
             if preset_network is not None:
-                decided_network = use_recorded_domains(preset_network, (network,))
-                if decided_network is not preset_network:
-                    self._add_network(decided_network, dump(decided_network))
+                deployed = use_access_of(preset_network, network)
+                if deployed == preset_network:
+                    self._followed.add(name)
+                current = deployed if name in self._followed else use_recorded_domains(preset_network, (network,))
+                if current != preset_network:
+                    self._add_network(current, dump(current))
             elif not self.wanted.namespaces:
                 self._add_network(network, document)
             elif ours := organizations_in(network, self.wanted.namespaces, strict=False):
@@ -463,9 +480,12 @@ async def take_snapshot(wanted: WatchScope, *, within: float = 15.0, probe: bool
         await watching.settled(within)
         if probe:
             await watching.probe()
-        verdicts = await asyncio.gather(*(read_verdict(watching, network, within) for network in watching.networks()))
+        running = watching.running_networks()
+        # a stopped network whose data is gone only matters to somebody who names it
+        judged = watching.networks() if wanted.networks else running
+        verdicts = await asyncio.gather(*(read_verdict(watching, network, within) for network in judged))
         snapshot = await complete_snapshot(watching)
-        failures = [read_last_failure(network.name, watching.names(network.name)) for network in watching.networks()]
+        failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
         snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))
     if not snapshot.clusters:
         raise nothing_found(watching)

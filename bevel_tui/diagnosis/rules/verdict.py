@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.relations.partitions import (
     list_peer_reports,
     list_reports,
 )
-from bevel_tui.diagnosis.rules.not_yet_created import at_work
+from bevel_tui.diagnosis.rules.not_yet_created import at_work, is_stopped
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.ledger_check_verdict import WORKS
 from bevel_tui.reachability.ledger_questions import TRANSACTION
@@ -87,6 +87,8 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Verdict:
     shape, states = read_shape(network.document), tuple(list_node_states(snapshot, network))
     if shape is None or not states:
         return Verdict("unknown", "the snapshot does not describe its nodes")
+    if is_stopped(snapshot, network):
+        return Verdict("no", "the network is stopped, and its data is kept", nodes=states)
     is_changing = at_work(snapshot, network.name)
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
         return Verdict("no", "no node is installed", nodes=states)
