@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import permutations
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
@@ -71,6 +72,21 @@ def judge_ledger(snapshot: Snapshot, network: NetworkFacts) -> Verdict:
 def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
     """The check ``ledger-works`` of each network, with its verdict. The fact ``answer`` is yes, no or unknown."""
     return [_write_line(snapshot, network) for network in snapshot.networks]
+
+
+def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
+    """The state of the connections (from, to) between clusters: failed, or ok if their nodes all see each other."""
+    working: set[tuple[str, str]] = set()
+    broken: set[tuple[str, str]] = set()
+    for network in snapshot.networks:
+        verdict = judge_ledger(snapshot, network)
+        broken.update(pair for link in verdict.broken_links for pair in permutations(link, 2))
+        for channel in {figures.channel for state in verdict.nodes for figures in state.figures}:
+            reports = list_peer_reports(verdict.nodes, channel)
+            if count_seen(reports) == len(reports):  # more would be nodes in unknown clusters
+                clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}
+                working.update(permutations(clusters, 2))
+    return dict.fromkeys(working, "ok") | dict.fromkeys(broken, "failed")
 
 
 def describe_links(links: Iterable[Link]) -> str:
