@@ -145,6 +145,7 @@ async def _open_context(run: Run, removal_steps: tuple[Step, ...], watcher: Watc
         cancel=run.cancel,
         control=run.control,
         progress=run.progress,
+        former_steps=run.history.former_steps,
         tools=Tools(
             driver=driver,
             charts=run.backends.charts(run.network, run.options, run.clusters),

@@ -30,6 +30,7 @@ from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -117,6 +118,10 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
         Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
         for loss in replaced_organizations
         if loss.permission == GENESIS
+    )
+    closing = {each.name for each in run.network.organizations if each.managed and run.options.close}
+    history.effects += tuple(
+        list_unapplied_changes(former_state.with_exposure(closing, "closed"), run.network, history.effects)
     )
     moved_names = {effect.name for effect in history.effects if effect.kind == "move"}
     replaced_names = {loss.organization for loss in replaced_organizations}

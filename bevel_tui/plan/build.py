@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.gateways import external_dns
+from bevel_tui.gateways.common import keep_installed_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network import rules
 from bevel_tui.network.history import Past, grown_ports, resolve_exposure, resolve_network
@@ -74,6 +75,7 @@ def build(network: Network, past: Past | None = None) -> Plan:
         declared += module.steps(network, cluster, by_cluster[cluster.name])
         declared += external_dns.steps(network, cluster, by_cluster[cluster.name])
     declared = apply_pod_settings(with_leaving, [*declared, *plan_policies(network, declared)])
+    declared = [keep_installed_balancer(network, step) for step in declared]
     declared = without_empty_barriers(network, declared)
     declared = order_lanes(declared)
     declared = add_waits(declared, record.find_early_rule)

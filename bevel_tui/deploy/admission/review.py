@@ -48,7 +48,7 @@ async def find_obstacles(ctx: RunContext, rendered: Mapping[str, str | None] | N
 async def _review_cluster(ctx: RunContext, access: Access, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     steps: list[ReleaseStep] = [release.step for release in releases]
     try:
-        obstacles = await check_volumes(access, steps)
+        obstacles = await check_volumes(access, steps, ctx.former_steps)
         if ctx.network.probe.admission:
             return obstacles + await _review_namespaces(access, releases)
     except ApiError as error:

@@ -182,6 +182,8 @@ class RunContext:
     control: RunControl | None
     tools: Tools
     progress: Progress
+    #: the steps of the last deployment
+    former_steps: tuple[Step, ...] = ()
     #: what `step_actions.decide_steps` decided, by step
     decisions: dict[str, Decision] = field(default_factory=dict)
     schedule: Schedule = field(default_factory=Schedule)
