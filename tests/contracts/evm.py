@@ -39,11 +39,17 @@ class Chain:
 
     def __init__(self, port: int) -> None:
         self.port = port
+        #: where the public names lead
+        self.gateway_port = port
         self.objects: dict[Any, dict[str, Any]] = {}
 
     async def nodes(self, probe: str) -> list[LedgerNode]:
-        target = Target("localhost", self.port, "127.0.0.1", Dialer(), 30.0)
+        target = Target("localhost", self.gateway_port, "127.0.0.1", Dialer(), 30.0)
         return [LedgerNode(replace(endpoint, protocol="http"), target) for endpoint in ENDPOINTS if probe == "json-rpc"]
+
+    @asynccontextmanager
+    async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
+        yield self.port
 
     async def pause(self, seconds: float) -> None:
         await asyncio.sleep(seconds / 5)

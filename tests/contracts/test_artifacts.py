@@ -60,6 +60,33 @@ def test_folder_or_option_names_and_chooses_the_contract(tmp_path):
     assert len(refusal.value.details) == 2
 
 
+TOTAL = {"type": "function", "name": "total", "inputs": [], "outputs": [{"type": "uint256"}]}
+
+
+@pytest.mark.parametrize(
+    "files",
+    [{"IToken.json": {"abi": [TOTAL], "bytecode": "0x"}}, {"IToken.json": [TOTAL]}, {"IToken.abi": [TOTAL]}],
+)
+def test_an_interface_serves_only_for_an_address(tmp_path, files):
+    write_files(tmp_path, files)
+    assert read_artifact(tmp_path, "token", needs_code=False).abi == [TOTAL]
+    with pytest.raises(BevelError) as refusal:
+        read_artifact(tmp_path, "token")
+    assert "--address" in refusal.value.remedy
+
+
+def test_library_keeps_the_functions_that_users_can_call(tmp_path):
+    with_enum = {**TOTAL, "name": "half", "inputs": [{"type": "Maths.Mode"}]}
+    write_files(tmp_path, {"Maths.json": {"abi": [with_enum, TOTAL], "bytecode": "0x00"}})
+    assert read_artifact(tmp_path, "maths").abi == [TOTAL]
+
+
+def test_remix_form_and_its_copy_are_one_contract(tmp_path):
+    remix = {"abi": [TOTAL], "data": {"bytecode": {"object": "6001"}}}
+    write_files(tmp_path, {"Shop.json": remix, "all.json": {"contracts": {"a:Shop": {"abi": [TOTAL], "bin": "6001"}}}})
+    assert read_artifact(tmp_path, "shop").code == "6001"
+
+
 @pytest.mark.parametrize(
     "content",
     [

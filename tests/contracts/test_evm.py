@@ -138,7 +138,13 @@ async def test_unknown_instruction_proposes_an_evm_version(tmp_path):
 async def test_silent_nodes_are_listed():
     error = await refuse(Chain(*free_ports(1)).deploy("assets"))
     assert error.code is Code.LEDGER_UNREACHABLE
-    assert len(error.details) == 5
+    assert len(error.details) == 10  # each by its name, and by a forwarded port
+
+
+async def test_nodes_are_reached_without_their_gateway():
+    async with run_chain() as chain:
+        (chain.gateway_port,) = free_ports(1)
+        assert (await chain.deploy("assets")).block == 1
 
 
 async def test_explorer_decodes_calls_and_events_of_recorded_contracts(chain):

@@ -1,4 +1,4 @@
-"""Compiled contracts, in the files that solc, Foundry and Hardhat write."""
+"""Compiled contracts, in the files that solc, Foundry, Hardhat, Truffle and Remix write."""
 
 from __future__ import annotations
 
@@ -20,14 +20,17 @@ _MAX_SIZE = 64 * text_files.MIB
 _SKIPPED = frozenset({"node_modules", "lib", "cache", "build-info", "broadcast", "ignition"})
 #: names of folders that say nothing about the contract in them
 _OUTPUT_FOLDERS = frozenset({"out", "build", "artifacts", "contracts", "bin", "dist", "target"})
-_COMPILE = (
-    "Compile it first, for example with `solc --bin --abi -o build FILE.sol`, `forge build` or `npx hardhat compile`."
+_KNOWN_FORMS = (
+    "bevel-tui reads the artifacts of Foundry, Hardhat, Truffle and Remix, and the output of solc with --bin --abi, "
+    "--combined-json abi,bin or --standard-json. To compile a source file: solc --bin --abi -o build FILE.sol"
 )
+#: in the ABI of a library, solc writes the names of enums, structs and contracts as types. Only contracts can make such calls
+_LIBRARY_TYPE = re.compile(r"[A-Z]|\.| storage")
 
 
 @dataclass(frozen=True, slots=True)
 class Artifact:
-    """A contract's ABI, and the hexadecimal code that creates it."""
+    """A contract's ABI, and the hexadecimal code that creates it. An interface has no code."""
 
     name: str
     abi: Sequence[Entry]
@@ -45,7 +48,7 @@ def normalize_name(name: str) -> str:
     return re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")
 
 
-def read_artifact(path: Path, name: str) -> Artifact:
+def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact:
     """The contract in a file or folder, with its name for calls. `name` also chooses among several. Raises BevelError."""
     folder_name = path.resolve().name.removesuffix(".sol") if path.is_dir() else ""
     default_name = "" if folder_name in _OUTPUT_FOLDERS else folder_name
@@ -55,9 +58,15 @@ def read_artifact(path: Path, name: str) -> Artifact:
         reason = getattr(error, "strerror", None) or f"it is {error}"
         raise BevelError(Code.USAGE, f"{path} cannot be read: {reason}.", remedy="Check the path.") from None
     if not artifacts:
-        raise BevelError(Code.USAGE, f"{path} has no compiled contract with both an ABI and code.", remedy=_COMPILE)
+        raise BevelError(Code.USAGE, f"{path} has no compiled contract in a known form.", remedy=_KNOWN_FORMS)
+    if needs_code and not (artifacts := [artifact for artifact in artifacts if artifact.code]):
+        remedy = "Specify the contract that implements it. To name a contract that is already deployed, add --address."
+        raise BevelError(Code.USAGE, f"{path} has an ABI, but no code.", remedy=f"{remedy} {_KNOWN_FORMS}")
     wanted = normalize_name(name or default_name)
     artifacts = [artifact for artifact in artifacts if normalize_name(artifact.name) == wanted] or artifacts
+    artifacts = [artifact for artifact in artifacts if artifact.code] or artifacts
+    # a build folder can have a contract in its own file, and again in a combined one
+    artifacts = list({(artifact.name, artifact.code, str(artifact.abi)): artifact for artifact in artifacts}.values())
     if len(artifacts) > 1:
         raise BevelError(
             Code.USAGE,
@@ -66,7 +75,7 @@ def read_artifact(path: Path, name: str) -> Artifact:
             remedy="Choose one with --name, or specify its file.",
         )
     (artifact,) = artifacts
-    _require_deployable(artifact)
+    artifact = _check_artifact(artifact, needs_code=needs_code)
     name = wanted or normalize_name(name or artifact.name)
     if not 0 < len(name) <= 63:
         raise BevelError(
@@ -75,47 +84,54 @@ def read_artifact(path: Path, name: str) -> Artifact:
     return replace(artifact, name=name)
 
 
-def _require_deployable(artifact: Artifact) -> None:
+def _check_artifact(artifact: Artifact, *, needs_code: bool) -> Artifact:
+    """The artifact without the functions that only contracts can call. Raises BevelError."""
     from eth_abi.abi import is_encodable_type
 
-    if "__" in artifact.code:
+    if needs_code and "__" in artifact.code:
         remedy = "Deploy the libraries first, and give their addresses to the compiler (solc and forge: --libraries)."
         raise BevelError(Code.USAGE, f"Contract {artifact.name} needs libraries that are not linked.", remedy=remedy)
     try:
-        parse_hex(artifact.code)
-        Abi(artifact.abi)
-        parameters = [item for entry in artifact.abi for key in ("inputs", "outputs") for item in entry.get(key, ())]
-        is_valid = all(is_encodable_type(format_type(parameter)) for parameter in parameters)
+        parse_hex(artifact.code if needs_code else "")
+        entries = [entry for entry in artifact.abi if not any(map(_LIBRARY_TYPE.search, _list_types(entry)))]
+        Abi(entries)
+        is_valid = all(is_encodable_type(kind) for entry in entries for kind in _list_types(entry))
     except (ValueError, KeyError, TypeError, AttributeError):
         is_valid = False
     if not is_valid:
         raise BevelError(
             Code.USAGE, f"The code or the ABI in {artifact.path} is invalid.", remedy="Compile the contract again."
         )
+    return replace(artifact, abi=entries)
+
+
+def _list_types(entry: Entry) -> list[str]:
+    return [format_type(parameter) for key in ("inputs", "outputs") for parameter in entry.get(key, ())]
 
 
 def _search_folder(folder: Path) -> Iterator[Artifact]:
     for parent, folders, files in os.walk(folder):
         folders[:] = sorted(name for name in folders if name not in _SKIPPED and not name.startswith("."))
         for name in sorted(files):
-            if name.endswith((".json", ".bin")):
+            if name.endswith((".json", ".abi")):
                 yield from _read_file(Path(parent, name))
 
 
 def _read_file(path: Path) -> Iterator[Artifact]:
-    """The contracts with code in a file. Interfaces and abstract contracts have none. Raises OSError and TooLargeError."""
+    """The contracts in a file. Raises OSError and TooLargeError."""
     try:
         if path.suffix in (".bin", ".abi"):
             abi = json.loads(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
-            document = {"abi": abi, "bin": text_files.read_text(path.with_suffix(".bin"), _MAX_SIZE)}
+            code_file = path.with_suffix(".bin")
+            document = {"abi": abi, "bin": text_files.read_text(code_file, _MAX_SIZE) if code_file.exists() else ""}
         else:
             document = json.loads(text_files.read_text(path, _MAX_SIZE))
         # solcjs names its files FILE_sol_CONTRACT, and Foundry can add the compiler's version
         for name, contract in _list_contracts(document, path.stem.rpartition("_sol_")[2].partition(".")[0]):
-            code = contract.get("bin") or contract.get("evm", contract).get("bytecode") or ""
+            code = contract.get("bin") or contract.get("evm", contract.get("data", contract)).get("bytecode") or ""
             code = (code["object"] if isinstance(code, Mapping) else code).strip().removeprefix("0x")
             abi = json.loads(contract["abi"]) if isinstance(contract["abi"], str) else contract["abi"]
-            if code and isinstance(abi, list):
+            if isinstance(abi, list) and (code or abi):
                 yield Artifact(name, abi, code, path)
     except (
         ValueError,
@@ -130,6 +146,10 @@ def _read_file(path: Path) -> Iterator[Artifact]:
 
 
 def _list_contracts(document: Any, file_name: str) -> Iterator[tuple[str, Any]]:
+    if isinstance(document, list):  # only an ABI, as explorers offer it
+        if all("type" in entry and ("inputs" in entry or "stateMutability" in entry) for entry in document):
+            yield file_name, {"abi": document}
+        return
     if "abi" in document:
         yield str(document.get("contractName") or file_name), document
         return

@@ -56,7 +56,7 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
 
 async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
     """Create a contract and record its name, unless that name already has this code with these arguments."""
-    artifact = read_artifact(source.path, source.name)
+    artifact = read_artifact(source.path, source.name, needs_code=not source.address)
     if source.address and (source.arguments or source.value or not re.fullmatch(r"0x[0-9a-fA-F]{40}", source.address)):
         remedy = "Specify 0x and 40 hexadecimal digits, and omit the constructor's arguments and --value."
         raise BevelError(Code.USAGE, "--address only names a contract that is already deployed.", remedy=remedy)
@@ -73,6 +73,8 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
         is_same = (
             previous is not None and previous.digest == digest and source.address.lower() in ("", previous.address)
         )
+        if source.address and previous is not None and list(previous.abi) != list(artifact.abi):
+            is_same = False
         if previous is not None and is_same and await _has_code(session, previous.address):
             record, result = previous, replace(result, changed=False)
         elif source.address:

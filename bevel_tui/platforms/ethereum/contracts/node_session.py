@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.contract_access import ContractAccess
 from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable
 from bevel_tui.platforms.ethereum.ledger.abi import Abi
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, allow_long_answers, send_batch
+from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.errors import BevelError, Code
@@ -38,9 +39,13 @@ async def list_nodes(access: ContractAccess, organization: Organization) -> list
 async def open_session(
     network: Network, access: ContractAccess, organization: Organization
 ) -> AsyncIterator[NodeSession]:
-    """A session with the first node of an organization that answers. Raises BevelError."""
+    """A session with the first node of an organization that answers: by its public name, or else through the API server.
+
+    Raises BevelError.
+    """
     problems: list[str] = []
-    for listed_node in await list_nodes(access, organization):
+    nodes = await list_nodes(access, organization)
+    for listed_node in [*(one for one in nodes if one.target), *(replace(one, target=None) for one in nodes)]:
         async with AsyncExitStack() as stack:
             try:
                 node = listed_node if listed_node.target else await _forward_port(network, access, listed_node, stack)
@@ -64,12 +69,13 @@ async def open_session(
 async def _forward_port(
     network: Network, access: ContractAccess, node: LedgerNode, stack: AsyncExitStack
 ) -> LedgerNode:
-    """A node that no gateway publishes, at a port of this machine. Its pod is the only one of its StatefulSet."""
-    host, _, port = node.endpoint.service.rpartition(":")
-    service, _, namespace = host.partition(".")
-    forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", int(port))
-    local_port = await stack.enter_async_context(forwarding)
-    return replace(node, target=Target("localhost", local_port, "127.0.0.1", Dialer(), network.probe.timeout))
+    """A node at a port of this machine, past the check of tokens. Its pod is the only one of its StatefulSet."""
+    service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
+    forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", HTTP_PORT)
+    target = Target(
+        "localhost", await stack.enter_async_context(forwarding), "127.0.0.1", Dialer(), network.probe.timeout
+    )
+    return replace(node, endpoint=replace(node.endpoint, protocol="http"), target=target, trust=None)
 
 
 @dataclass(frozen=True, slots=True)
