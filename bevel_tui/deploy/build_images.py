@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 import shutil
 import tempfile
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 from bevel_tui.clusters.connect_clusters import cluster_error
@@ -38,6 +39,8 @@ CODE_NOT_RUN = "code-not-run"
 _SHOWN_LINES = 25
 #: seconds within which a builder must say that it works
 _PATIENCE = 30
+#: the line with which BuildKit, or else podman, buildah or Docker's earlier builder, begins a step
+_STEP = re.compile(r"#\d+ (\[[^]]*\d+/\d+\] .*)|((?:\[\d+/\d+\] )?step \d+.*)", re.IGNORECASE)
 
 
 def read_versions(network: Network) -> Network:
@@ -61,7 +64,7 @@ async def build_images(run: Run) -> None:
             builder = await choose_builder(build, environment)
             architecture = await _find_architecture(clusters)
             run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
-            await build_and_push(build, builder, architecture, environment)
+            await build_and_push(build, builder, architecture, environment, lambda text: run.emit(Notice(text=text)))
             run.emit(Notice(text=f"Pushed {build.image}"))
 
 
@@ -114,14 +117,29 @@ async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> s
     )
 
 
-async def build_and_push(build: ImageBuild, builder: str, architecture: str, environment: Mapping[str, str]) -> None:
-    """Raises BevelError(BUILD_FAILED) with the end of the builder's output."""
+async def build_and_push(
+    build: ImageBuild,
+    builder: str,
+    architecture: str,
+    environment: Mapping[str, str],
+    report: Callable[[str], None] = lambda _: None,
+) -> None:
+    """`report` gets each step when it begins. Raises BevelError(BUILD_FAILED) with the end of the builder's output."""
+    reported_steps: set[str] = set()
+
+    def report_step(line: str) -> None:
+        if (match := _STEP.match(line)) and line not in reported_steps:  # BuildKit repeats steps that run side by side
+            reported_steps.add(line)
+            report(f"Building {build.subject}: {printable((match[1] or match[2]).strip(), 100)}")
+
     with tempfile.TemporaryDirectory(prefix="bevel-tui-build-") as folder:
         await asyncio.to_thread(build.write_context, Path(folder), architecture)
         options = ["--platform", f"linux/{architecture}", "-f", str(Path(folder, "Dockerfile")), "-t", build.image]
-        code, lines = await _run_builder([builder, "build", *options, folder], environment)
+        options += [f"--build-arg={argument}" for argument in build.arguments]
+        code, lines = await _run_builder([builder, "build", *options, folder], environment, on_line=report_step)
     if code:
         raise BevelError(Code.BUILD_FAILED, f"{builder} could not build {build.subject}.", details=tuple(lines))
+    report(f"Pushing {build.image}")
     code, lines = await _run_builder([builder, "push", build.image], environment)
     if code:
         raise BevelError(
@@ -133,11 +151,14 @@ async def build_and_push(build: ImageBuild, builder: str, architecture: str, env
 
 
 async def _run_builder(
-    command: Sequence[str], environment: Mapping[str, str], limit: float | None = None
+    command: Sequence[str],
+    environment: Mapping[str, str],
+    limit: float | None = None,
+    on_line: Callable[[str], None] | None = None,
 ) -> tuple[int, list[str]]:
     """Return the exit code and the last lines of the output. Cancellation ends the process."""
     try:
-        code, output, _ = await run_child(command, environment, limit=limit, merged=True)
+        code, output, _ = await run_child(command, environment, limit=limit, merged=True, on_line=on_line)
     except TimeoutError:
         return 1, [f"no response within {limit} s"]
     except OSError as error:

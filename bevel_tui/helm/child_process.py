@@ -107,6 +107,18 @@ async def reap(process: asyncio.subprocess.Process) -> None:
         await asyncio.shield(asyncio.ensure_future(process.wait()))
 
 
+async def _read_lines(process: asyncio.subprocess.Process, on_line: Callable[[str], None]) -> tuple[bytes, bytes]:
+    """Like `communicate`. It reads pieces, because `readline` refuses long lines."""
+    output, begun_line = bytearray(), b""
+    while process.stdout is not None and (piece := await process.stdout.read(1 << 16)):
+        output += piece
+        *lines, begun_line = (begun_line + piece).split(b"\n")
+        for line in lines:
+            on_line(line.decode(errors="replace"))
+    await process.wait()
+    return bytes(output), b""
+
+
 async def run_child(
     argv: Sequence[str],
     environ: Mapping[str, str],
@@ -115,11 +127,13 @@ async def run_child(
     stopped: asyncio.Event | None = None,
     limit: float | None = None,
     merged: bool = False,
+    on_line: Callable[[str], None] | None = None,
 ) -> tuple[int, str, str]:
     """Run a child process to its end and return (exit code, stdout, stderr).
 
     Setting `cancel` stops the process and sets `stopped`. Raises OSError if the process cannot be started, TimeoutError
-    after `limit` seconds. With `merged`, stdout also has the lines of stderr, in their order.
+    after `limit` seconds. With `merged`, stdout also has the lines of stderr, in their order. `on_line` needs `merged`,
+    and gets each line when it is written.
     """
     process = await asyncio.create_subprocess_exec(
         *argv,
@@ -131,7 +145,7 @@ async def run_child(
         start_new_session=True,
         preexec_fn=die_with_parent,
     )
-    reading = asyncio.create_task(process.communicate())
+    reading = asyncio.create_task(process.communicate() if on_line is None else _read_lines(process, on_line))
     waits: list[asyncio.Task[Any]] = [reading]
     if cancel is not None:
         waits.append(asyncio.create_task(cancel.wait()))

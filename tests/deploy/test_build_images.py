@@ -34,6 +34,7 @@ clusters: [{name: east, context: east}]
 organizations: [{name: one, cluster: east, fabric: {orderers: 1}}]
 """
 GO = {"go.mod": "module assets\n", "main.go": "package main\n"}
+WRAPPER = "gradle/wrapper/gradle-wrapper"
 COUCHDB = "META-INF/statedb/couchdb"
 INDEX = '{"index": {"fields": ["size"]}, "name": "size"}'
 #: keeps its calls and the context of a build, and fails at the verb in $FAILS
@@ -121,7 +122,13 @@ def test_indexes_reach_the_package_also_from_a_record(tmp_path: Path) -> None:
         ({"README.md": ""}, "go.mod"),
         ({**GO, "main.go": "package main\nfunc main() { shim.Start(x) }"}, "ChaincodeServer"),
         ({**GO, "main.go": "package assets\n"}, "main_directory"),
+        ({**GO, "go.mod": "require github.com/hyperledger/fabric-contract-api-go v1.1.1\n"}, "v1.2.2"),
+        (
+            {**GO, "go.mod": "require a.test/b v0.0.0\nreplace (\n\ta.test/b v0.0.0 => ./../b // c\n)\n"},
+            "go mod vendor",
+        ),
         ({"package.json": "{}"}, "fabric-shim"),
+        ({"package.json": '{"dependencies": {"fabric-shim": "2", "model": "file:../model"}}'}, "npm pack"),
         ({**GO, f"{COUCHDB}/indexes/size.json": "{"}, "size.json"),
         ({**GO, f"{COUCHDB}/size.json": INDEX}, "indexes/NAME.json"),
     ],
@@ -149,6 +156,18 @@ def test_a_link_out_of_the_folder_is_refused(tmp_path: Path) -> None:
         ({"package.json": '{"dependencies": {"fabric-shim": "2"}}', "package-lock.json": ""}, "npm ci"),
         ({"pom.xml": ""}, "mvn "),
         ({"build.gradle.kts": ""}, "shadowJar"),
+        ({"build.gradle": "", f"{WRAPPER}.properties": "distributionUrl=a/gradle-6.5.1-bin.zip"}, "gradle:6.5.1-jdk11"),
+        (
+            {
+                "build.gradle": "",
+                "gradlew": "",
+                f"{WRAPPER}.jar": "",
+                f"{WRAPPER}.properties": "distributionUrl=a/gradle-9.3-all.zip",
+            },
+            "sh gradlew --no-daemon",
+        ),
+        ({**GO, "go.mod": "require a.test/b v0.0.0\nreplace a.test/b => ../b\n", "vendor/modules.txt": ""}, "go build"),
+        ({**GO, "go.mod": "replace a.test/unused => ../b\n"}, "go build"),
     ],
 )
 async def test_the_builder_gets_the_files_and_no_root(
@@ -166,8 +185,34 @@ async def test_the_builder_gets_the_files_and_no_root(
     assert dockerfile.splitlines()[-2] == "USER 65532:65532"
     built, pushed = (tmp_path / "calls").read_text().splitlines()
     assert built.startswith("podman build --platform linux/arm64 ")
+    assert "--build-arg=CC_SERVER_PORT=9999" in built.split()
     assert not Path(built.split()[-1]).exists()
     assert pushed == f"podman push {build.image}"
+
+
+async def test_each_step_is_reported_while_the_builder_runs(tmp_path: Path, environment: dict[str, str]) -> None:
+    lines = r"#1 [internal] load\n#5 [build 2/4] COPY . .\n#5 DONE\n#5 [build 2/4] COPY . .\n[1/2] STEP 3/4: RUN go\n"
+    waits_for_report = 'until [ -e "$FOLDER/seen" ]; do /bin/sleep 0.01; done'
+    (tmp_path / "bin" / "docker").write_text(f"#!/bin/sh\nprintf '{lines}'\n{waits_for_report}\n")
+    reports = []
+
+    def report(text: str) -> None:
+        reports.append(text.partition(": ")[2])
+        (tmp_path / "seen").touch()
+
+    await build_images.build_and_push(find_build(write_preset(tmp_path, GO)), "docker", "amd64", environment, report)
+    assert reports[:-1] == ["[build 2/4] COPY . .", "[1/2] STEP 3/4: RUN go"]
+
+
+def test_another_folder_replaces_a_chaincode_only_by_name(tmp_path: Path) -> None:
+    network = load.load(write_preset(tmp_path, GO))
+    write_preset(tmp_path / "other", GO)
+    folder = (tmp_path / "other" / "code").rename(tmp_path / "other" / "assets")
+    with pytest.raises(BevelError) as refusal:
+        api.add_contract(network, ContractSource(path=folder), tmp_path)
+    assert refusal.value.code == Code.USAGE
+    replaced: Any = api.add_contract(network, ContractSource(path=folder, name="assets"), tmp_path)
+    assert [one.source for one in replaced.platform.chaincodes] == ["./other/assets"]
 
 
 async def test_a_docker_without_daemon_is_passed_over(tmp_path: Path, environment: dict[str, str]) -> None:

@@ -19,3 +19,5 @@ class ImageBuild:
     """The Deployments that run the image, each with its cluster."""
     write_context: Callable[[Path, str], None]
     """Fills an empty folder with the files and a Dockerfile, for an architecture such as ``amd64``. Raises BevelError."""
+    arguments: tuple[str, ...] = ()
+    """Build arguments as ``NAME=VALUE``."""

@@ -32,11 +32,17 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     """The network with this chaincode. Settings that the request omits stay as they are. Raises BevelError(USAGE)."""
     name, settings = choose_name(network, source, preset_folder), View(network).platform
     entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
+    folder = source.path.resolve()
+    if name in entries and not source.name and not _has_source(entries[name], folder, preset_folder):
+        raise BevelError(
+            Code.USAGE,
+            f"Network {network.name} has a chaincode {name} already, whose code is not in {printable(str(folder), 300)}.",
+            remedy=f"To add another chaincode, choose its name with --name. To replace the code of {name}, add: --name {name}",
+        )
     fields = entries[name].model_dump(exclude_defaults=True) if name in entries else {"name": name}
     for replaced_field in ("external", "repository", "version", "sequence", "indexes"):
         fields.pop(replaced_field, None)
     fields |= _read_request(network, source, name)
-    folder = source.path.resolve()
     if preset_folder is None:
         fields["source"] = str(folder)
     elif name not in entries or not _has_source(entries[name], folder, preset_folder):
