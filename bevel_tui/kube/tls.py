@@ -6,8 +6,10 @@ keyUsage (MicroK8s) are refused. Before 3.13, an intermediate authority was not 
 
 from __future__ import annotations
 
+import os
 import re
 import ssl
+import sys
 
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
@@ -18,8 +20,19 @@ def client_context(authority: bytes | None = None) -> ssl.SSLContext:
     Raises ValueError if `authority` holds none.
     """
     if authority is None:
-        return as_go(ssl.create_default_context())
+        return as_go(ssl.create_default_context(cafile=_find_fallback_roots()))
     return as_go(ssl.create_default_context(cadata=extract_certificates(authority)))
+
+
+def _find_fallback_roots() -> str | None:
+    """Mozilla's authorities, if this Python has none and the user names none. The installer for macOS leaves it so."""
+    paths = ssl.get_default_verify_paths()
+    is_named = paths.openssl_cafile_env in os.environ or paths.openssl_capath_env in os.environ
+    if paths.cafile or paths.capath or is_named or sys.platform == "win32":
+        return None
+    import certifi
+
+    return certifi.where()
 
 
 def extract_certificates(pem: bytes) -> str:
