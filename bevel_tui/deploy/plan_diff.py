@@ -19,6 +19,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.review import find_obstacles
 from bevel_tui.deploy.backends import Backends
+from bevel_tui.deploy.compare.secret_variables import STAMP_VARIABLE
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.deploy.decide.destructive_changes import begins_new_ledger, is_harmless
@@ -79,6 +80,7 @@ async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Deci
     differing_values = list(
         value_differences(release_data.get("config") or {}, (decision.form or decision.uncorrected or step).values, ctx)
     )
+    differing_values = [value for value in differing_values if STAMP_VARIABLE not in value.path]
     chart = get_metadata(release_data.get("chart") or {}).get("version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
     if chart is not None and str(chart) != wanted_version:
