@@ -175,8 +175,8 @@ TABLE: tuple[Row, ...] = (
         "the bundles of the other operators show that the ledger has its certificates, and would not accept new ones",
         WayOut(
             Cost.DATA,
-            f"{_NO_BACKUP} the other operators remove {{organization}} from the preset, deploy, and add it again. Then run "
-            "`bevel-tui destroy --purge-data --as {organization}`, and import their new bundles.",
+            f"{_NO_BACKUP} if the others are a majority, they remove {{organization}} from the preset, deploy, and add it "
+            "again. Then run `bevel-tui destroy --purge-data --as {organization}`, and import their new bundles.",
         ),
     ),
     _make_loss_row(

@@ -111,10 +111,16 @@ def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[
     if committed is not None and (committed.content == wanted.content or committed.sequence == wanted.sequence > 0):
         return
     number = f"sequence {wanted.sequence}" if wanted.sequence else f"version {wanted.version}"
-    call = f", and {chaincode.init[0]} is called" if chaincode.init else ""
+    call = f", and {chaincode.init[0]} is called" if chaincode.init and committed is None else ""
     yield make_effect("definition-committed", name, f"{number} of {name} is committed on channel {channel}{call}")
     if committed is None:
         return
+    if chaincode.init:
+        sentence = (
+            f"{chaincode.init[0]} is called again, on the data that {name} has on channel {channel}; "
+            "to prevent this, remove `init` from the preset"
+        )
+        yield make_effect("first-call-repeated", name, sentence, "warning")
     if chaincode.external and chaincode.external.address:
         sentence = f"calls of {name} fail unless the server at {chaincode.external.address} serves the new package"
         yield make_effect("server-unchecked", name, sentence, "warning")
