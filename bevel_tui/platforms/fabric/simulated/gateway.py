@@ -22,6 +22,7 @@ from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Le
 from bevel_tui.platforms.fabric.simulated.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
+from bevel_tui.sandbox.workloads.connections import are_separated
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the peers' own chaincodes, which a majority endorses
@@ -81,12 +82,12 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
     )
 
 
-def _find_peers(world: World, call: _Call) -> tuple[dict[str, str], list[bytes]]:
+def _find_peers(world: World, call: _Call, component: Component) -> tuple[dict[str, str], list[bytes]]:
     """A peer that can run the chaincode for each organization (MSP), the sender's first; and the ErrorDetail of each that cannot."""
     peers: dict[str, str] = {}
     refusals = []
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
-        if peer not in call.channel.peers:
+        if peer not in call.channel.peers or are_separated(component.site, node.site):
             continue
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
         if call.chaincode not in _SYSTEM and (
@@ -127,7 +128,7 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
     """Gateway.Evaluate."""
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
-    peers, refusals = _find_peers(world, call)
+    peers, refusals = _find_peers(world, call, component)
     if not peers:
         raise _refuse(refusals)
     return encode((1, _answer_call(call)))
@@ -137,7 +138,7 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
     """Gateway.Endorse: the named organizations endorse, or else the fewest that satisfy the policy."""
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
-    peers, refusals = _find_peers(world, call)
+    peers, refusals = _find_peers(world, call, component)
     endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
     if not endorsers:
         groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
@@ -159,7 +160,9 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
     envelope = read_bytes(request, 3)
     action = read_bytes(envelope, 1, 2, 1, 2)
     call = _read_call(world, component, envelope, read_bytes(action, 1))
-    if blocks.find_leader(world, call.channel, blocks.running_nodes(world, blocks.ORDERER_PORT)) is None:
+    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    leader = blocks.find_leader(world, call.channel, orderers)
+    if leader is None or are_separated(component.site, orderers[leader].site):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
     endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
     creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
