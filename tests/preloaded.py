@@ -19,9 +19,11 @@ import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from functools import cache
+from importlib import import_module
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
+_NOT_PRELOADED = {"ui", "sandbox", "simulated", "assistant", "account_libraries"}
 
 
 def run(arguments: Sequence[str], environ: Mapping[str, str], timeout: float) -> subprocess.CompletedProcess[str]:
@@ -111,14 +113,20 @@ def serve(channel: socket.socket) -> None:
         channel.send(str(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])).encode())
 
 
+def import_program() -> None:
+    """Import what commands import sooner or later. Screens and the sandbox are left out: few commands of tests need them."""
+    for path in sorted((ROOT / "bevel_tui").rglob("[a-z]*.py")):
+        parts = path.relative_to(ROOT).with_suffix("").parts
+        if _NOT_PRELOADED.isdisjoint(parts):
+            import_module(".".join(parts))
+    for library in ("aiohttp", "cryptography.x509", "dns.asyncquery", "dns.asyncresolver", "dns.update"):
+        import_module(library)
+
+
 if __name__ == "__main__":
-    import aiohttp
-
-    import bevel_tui.cli.deploy
-    import bevel_tui.deploy.entry_points
-    import bevel_tui.deploy.plan_diff
-
-    _ = aiohttp, bevel_tui
+    gc.disable()
+    import_program()
     gc.freeze()
+    gc.enable()
     serve(socket.socket(fileno=int(sys.argv[1])))
     runpy.run_module("bevel_tui", run_name="__main__", alter_sys=True)

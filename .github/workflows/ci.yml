@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 1" # with the repeated cases
 
 permissions:
   contents: read
@@ -11,7 +13,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -29,4 +31,36 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       # .ci/run installs these only as root
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends haproxy jq shellcheck tmux bind9 knot
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+
+  charts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env:
+      BEVEL_CHARTS: /tmp/bevel
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - uses: mamba-org/setup-micromamba@v2
+      - run: |
+          python3 -m venv .venv
+          .venv/bin/pip install --quiet --constraint constraints.txt --editable '.[test]'
+          python3 -m tests.export.helmfile.binary
+      # A test compares these charts with the digests in the same file.
+      - name: Download Bevel's charts
+        run: |
+          mkdir "$BEVEL_CHARTS"
+          curl --fail --silent --show-error --location --retry 3 --output /tmp/bevel.tar.gz \
+            "$(jq --raw-output '.addresses[0]' bevel_tui/helm/bevel_release.json)"
+          tar --extract --gzip --strip-components 1 --file /tmp/bevel.tar.gz --directory "$BEVEL_CHARTS"
+      - name: Print how the manifests change
+        if: github.event_name == 'pull_request'
+        env:
+          BASE: ${{ github.event.pull_request.base.sha }}
+        run: .venv/bin/python tools/render_charts.py --check --since "$BASE"
+      - run: bash .ci/charts

@@ -1,0 +1,114 @@
+"""Which tests run when. This module sets the markers `quick`, `repeated` and `outside`, and leaves out tests that need Bevel's charts.
+
+- `quick`: the README's command. Cheap files that need neither an outside program nor a sandbox, and the tests of `ALWAYS_QUICK`.
+- neither: `.ci/run` adds them.
+- `repeated`: `.ci/run --all` adds them.
+
+A file is cheap or not as a whole, because pytest needs more time to compile and import a file than to run most of its tests.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.timing import Seconds, read_table
+
+_TESTS = Path(__file__).parent
+#: processor seconds of a file in `file_seconds.txt`, from which it is not quick
+QUICK_LIMIT = 1.5
+
+#: whole paths through the product that are worth their time, as patterns for their ids
+ALWAYS_QUICK = {
+    "cli/test_rehearsal.py": "",
+    "contract/test_chart_lock.py": "patch_code",
+    "plan/test_golden.py": "",
+    "ui/test_wizard.py": "from_nothing_to_a_preset",
+}
+
+#: tests that have no `skipif`, but skip themselves without an outside program or file
+OUTSIDE = {
+    "backup/test_vault_backup.py": "",
+    "backup/test_volume_commands.py": "",
+    "contract/test_contract.py": "",
+    "gateways/external_dns/test_program.py": "",
+    "gateways/test_externaldns.py": "sketch_is_the_charts",
+    "package/test_import_circles.py": "",
+    "platforms/test_grafana_dashboards.py": "knows_every_field",
+    "reachability/test_real_dns.py": "",
+}
+
+_OTHER_LEDGERS = r"\[(quorum|indy|corda|substrate)"
+#: long cases that repeat a tested mechanism with another network or size, as patterns for their ids
+REPEATED = {
+    "adopt/test_quorum.py": "two_clusters_grow",
+    "backup/test_lost_cluster_restored.py": _OTHER_LEDGERS,
+    "cli/test_growth.py": "quorum_network",
+    "cli/test_handoff.py": r"\[(quorum|corda|substrate)",
+    "cluster/test_adopt.py": "stays_and_grows",
+    "cluster/test_adopt_in_two_clusters.py": _OTHER_LEDGERS,
+    "cluster/test_presets.py": r"\[(besu-two-clusters|fabric-multi-orderer|indy-one-cluster)",
+    "deploy/test_gateway_names.py": r"domain_auto.*\[besu",
+    "deploy/test_killed.py": r"\[(?!(besu|fabric)-two-clusters)",
+    "deploy/test_upgrades_keep_consensus.py": r"\[(fabric-two-two|quorum|substrate)",
+    "diagnosis/test_remedies_heal.py": "rollout_of_everything",
+    "faults/test_lost_validators.py": r"\[quorum",
+    "renewal/test_next_year.py": r"\[corda.* with Vault",
+    "sandbox/test_whole.py": r"\[.*-one-cluster",
+    "sequences/test_sequences.py": r"\[(corda-enterprise|fabric-1-destroy|\w+-1-delete-keys/\d+]|besu-1-(scale|uninstall|backup))",
+    "ui/test_walk.py": r"\[140x45",
+}
+
+
+def _name_file(path: Path) -> str:
+    return path.relative_to(_TESTS).as_posix() if path.is_relative_to(_TESTS) else ""
+
+
+def _is_cheap(name: str) -> bool:
+    return read_table().get(name, Seconds()).processor < QUICK_LIMIT and not name.startswith("cluster/")
+
+
+def _matches(patterns: dict[str, str], item: pytest.Item) -> bool:
+    pattern = patterns.get(_name_file(item.path))
+    return pattern is not None and re.search(pattern, item.name) is not None
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """With ``-m quick``, files without a quick test are not even imported."""
+    name = _name_file(collection_path)
+    if config.option.markexpr == "quick" and not _is_cheap(name) and name not in ALWAYS_QUICK:
+        return True
+    return None
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Set the markers. The longest files come first, so that no worker is left alone with one of them in the end."""
+    if not os.environ.get("BEVEL_CHARTS"):
+        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("bevel_charts")])
+        items[:] = [item for item in items if not item.get_closest_marker("bevel_charts")]
+    for item in items:
+        if item.get_closest_marker("skipif") or _matches(OUTSIDE, item):
+            item.add_marker("outside")
+        is_excluded = any(map(item.get_closest_marker, ("long", "outside", "sandbox", "bevel_charts")))
+        if _matches(REPEATED, item):
+            item.add_marker("repeated")
+        elif _matches(ALWAYS_QUICK, item) or (_is_cheap(_name_file(item.path)) and not is_excluded):
+            item.add_marker("quick")
+    items.sort(key=lambda item: -read_table().get(_name_file(item.path), Seconds()).clock)
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
+    """``-n auto``: quick tests compute. The others wait for clusters half of the time, so they get more workers than cores."""
+    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    return min(cores, 8) if config.option.markexpr == "quick" else cores + min(cores, max(cores // 2, 2))
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """pytest-xdist would begin with the files that have most tests: here these are the quickest ones."""
+    if hasattr(config.option, "loadscopereorder"):
+        config.option.loadscopereorder = False
