@@ -16,7 +16,7 @@ import os
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -82,29 +82,13 @@ def check_charts(*, may_write: bool) -> list[str]:
         for step, objects in zip(steps, rendered, strict=True):
             faults += (f"{preset}: {step.id}: {one}" for one in chart_checks.compare_with_placeholder(step, objects))
     locked = chart_lock.read_lock()["charts"]
-    faults += demand_revisions({chart_lock.name_chart(step): step for step in releases.values()}, digests, locked)
+    faults += chart_lock.demand_revisions(list(releases.values()), digests, locked)
     print(f"Rendered {len(digests)} distinct charts.")
     if may_write and not faults:
         chart_lock.write_lock(digests)
     elif not may_write and (digests != locked or chart_lock.list_changed_sources()):
         faults.append(f"the lock is outdated: {chart_lock.HOW}")
     return list(dict.fromkeys(faults))
-
-
-def demand_revisions(steps: dict[str, ReleaseStep], digests: dict[str, str], locked: dict[str, str]) -> Iterator[str]:
-    """Yield a fault for each chart whose content differs from the lock although its patches have the same revisions."""
-    from tests.contract import chart_lock
-
-    changed_steps = [step for key, step in steps.items() if locked.get(key, digests[key]) != digests[key]]
-    for chart in dict.fromkeys(step.chart for step in changed_steps):
-        suspects = {name for step in changed_steps if step.chart == chart for name in step.patches}
-        for key, step in steps.items():
-            if step.chart == chart and locked.get(key) == digests[key]:
-                suspects -= set(step.patches)
-        yield (
-            f"{chart} has changed, but running networks would not be told. Raise the revision of the patch that you changed, and "
-            f"give a reason. It is one of: {', '.join(sorted(suspects))}. Changed files: {', '.join(chart_lock.list_changed_sources())}"
-        )
 
 
 def write_manifests(folder: Path) -> None:

@@ -67,6 +67,18 @@ def list_changed_sources() -> list[str]:
     return sorted({path for path, _ in digest_sources().items() ^ read_lock()["sources"].items()})
 
 
+def demand_revisions(steps: list[ReleaseStep], digests: dict[str, str], locked: dict[str, str]) -> Iterator[str]:
+    """Yield a fault for each chart whose content differs from the lock although its patches have the same revisions."""
+    compared = [(step, locked[key] == digests[key]) for step in steps if (key := name_chart(step)) in locked]
+    for chart in dict.fromkeys(step.chart for step, is_same in compared if not is_same):
+        suspects = {name for step, is_same in compared if step.chart == chart and not is_same for name in step.patches}
+        suspects -= {name for step, is_same in compared if step.chart == chart and is_same for name in step.patches}
+        yield (
+            f"{chart} has changed, but running networks would not be told. Give the patch that you changed a new revision "
+            f"and a reason. It is one of: {', '.join(sorted(suspects))}"
+        )
+
+
 def _list_imported_texts(path: Path) -> Iterator[str]:
     """The constants that a module uses, and the source of the platforms' functions that it calls."""
     if path.suffix != ".py":

@@ -28,8 +28,16 @@ def test_every_patch_is_used_by_a_network() -> None:
     assert list_unused_patches() == [], "delete them, or add a network to tests/contract/chart_variants.py"
 
 
-def test_new_revision_gives_a_chart_another_key(monkeypatch: pytest.MonkeyPatch) -> None:
-    step = next(step for step in list_releases(besu()) if step.patches)
-    key, patch = chart_lock.name_chart(step), load_patches()[step.patches[-1]]
+def test_changed_result_demands_a_new_revision(monkeypatch: pytest.MonkeyPatch) -> None:
+    step = next(step for step in list_releases(besu()) if step.chart == "besu-node")
+    unchanged_step, patch = replace(step, patches=step.patches[1:]), load_patches()[step.patches[0]]
+    locked = {chart_lock.name_chart(step): "before", chart_lock.name_chart(unchanged_step): "same"}
+
+    def list_faults() -> list[str]:
+        digests = {chart_lock.name_chart(step): "after", chart_lock.name_chart(unchanged_step): "same"}
+        return list(chart_lock.demand_revisions([step, unchanged_step], digests, locked))
+
+    (fault,) = list_faults()
+    assert fault.endswith(f": {patch.name}")
     monkeypatch.setitem(load_patches(), patch.name, replace(patch, revision=patch.revision + 1, reason="A fault."))
-    assert chart_lock.name_chart(step) != key
+    assert list_faults() == []
