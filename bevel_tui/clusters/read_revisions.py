@@ -8,6 +8,7 @@ from bevel_tui.clusters.labels import (
     CLOSED,
     DEFAULTS,
     DIGEST,
+    ENV_STAMP,
     NETWORK,
     PATCHED,
     TAKEN_OVER,
@@ -40,6 +41,7 @@ async def release_records(client: Cluster, namespace: str) -> dict[str, tuple[Re
                 has_current_defaults=DEFAULTS in labels,
                 has_chart_label=CHART in labels,
                 patched_digest=labels.get(PATCHED),
+                env_stamp=labels.get(ENV_STAMP),
                 revisions=read_stored_revisions(labels),
             )
         )

@@ -25,5 +25,6 @@ class Record:
     has_current_defaults: bool = False
     has_chart_label: bool = False
     patched_digest: str | None = None
+    env_stamp: str | None = None
     #: of its patches and corrections, by their names
     revisions: Mapping[str, int] = field(default_factory=dict, hash=False)

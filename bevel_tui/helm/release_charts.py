@@ -96,7 +96,7 @@ class ReleaseCharts:
         if not self._simulated.get(step.cluster, False):
             raise BevelError(
                 Code.STAND_IN_REFUSED,
-                f"Release {step.namespace}/{step.release} would use a stand-in chart in cluster {step.cluster}, "
+                f"Release {step.namespace}/{step.release} would use a placeholder chart in cluster {step.cluster}, "
                 "which is not simulated.",
             )
         return chart_of(step.chart, step.chart_version, self._manifests(step))

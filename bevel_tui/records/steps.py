@@ -8,7 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
+
+if TYPE_CHECKING:
+    from bevel_tui.records.fields import SecretRef
 
 StepKind = Literal["namespace", "secret", "keys", "release", "handoff", "address", "dns", "check"]
 ChartOrigin = Literal["ledger", "gateways", "own"]
@@ -383,6 +386,10 @@ class ReleaseStep(Step):
     earlier: tuple[EarlierForm, ...] = ()
     #: the parts of `values` and `patches` that a running release may lack, in the order in which they were made
     corrections: tuple[MarkedChange, ...] = ()
+    #: the preset's variables for this release alone; `plan.stated_variables` adds them to `values` with those of its role
+    env: Mapping[str, str | SecretRef] = field(default_factory=dict)
+    #: the Secret with the secret ones of these variables
+    env_secret: ObjectRef | None = None
     #: hook Jobs that only these forms have
     earlier_hooks: tuple[ObjectRef, ...] = ()
     #: for a release of an organization that bevel-tui did not deploy: dotted paths of the values that the preset

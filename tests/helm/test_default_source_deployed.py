@@ -82,7 +82,7 @@ async def test_default_archive_and_checkout_install_the_same(operator: Operator,
     assert await operator.deploy(REAL, tmp_path / "checkout") == []
 
 
-async def test_rehearsal_uses_the_cache_and_keeps_stand_ins(operator: Operator, github: Web) -> None:
+async def test_rehearsal_uses_the_cache_and_keeps_placeholders(operator: Operator, github: Web) -> None:
     assert await operator.deploy(SIMULATED) == ["stand-in"]
     assert github.paths() == []
     await ChartLocator().find("node", "1.1.0", "public")

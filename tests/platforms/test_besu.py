@@ -12,6 +12,7 @@ import pytest
 
 from bevel_tui.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.network.model import Network
+from bevel_tui.plan.corrections import take_back_corrections
 from bevel_tui.platforms.besu.placeholder_charts import manifests
 from bevel_tui.platforms.besu.planner import DROP_WS_MAPPING, steps
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
@@ -35,7 +36,7 @@ def members(count: int, cluster: str = "east", **more: Any) -> list[dict[str, An
 
 
 def test_settings_for_faster_starts_restart_no_running_node():
-    step = releases(as_open(besu()))[f"{FOUNDER}/validator-1"]
+    step = take_back_corrections(releases(as_open(besu()))[f"{FOUNDER}/validator-1"], {})
     former_values = copy.deepcopy(step.values)
     assert former_values["node"]["besu"].pop("resources") == {"cpuLimit": 1}
     former_patches = list(step.patches)

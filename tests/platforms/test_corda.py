@@ -44,7 +44,7 @@ def handoffs(network: Network) -> dict[str, HandoffStep]:
     return {s.id: s for s in steps if isinstance(s, HandoffStep)}
 
 
-def sketches(step: ReleaseStep, kind: str) -> dict[str, Mapping[str, Any]]:
+def find_placeholders(step: ReleaseStep, kind: str) -> dict[str, Mapping[str, Any]]:
     found = platform("corda-enterprise" if "ent" in str(step.namespace) else "corda").planner().manifests(step)
     return {m["metadata"]["name"]: m for m in found if m["kind"] == kind}
 
@@ -192,7 +192,7 @@ def test_tls_jobs_have_names_of_their_own(name: str) -> None:
         (step.namespace, job)
         for step in releases(network(name)).values()
         if step.origin == "ledger"
-        for job in sketches(step, "Job")
+        for job in find_placeholders(step, "Job")
     ]
     assert len(set(jobs)) == len(jobs)
     assert (f"manufacturer-{'ent' if name == ENT else 'ns'}", f"{NODE}-tls") in jobs
@@ -224,7 +224,7 @@ def test_hooks_get_the_pull_secret(name: str) -> None:
     assert (without, patched) == (set(), {OPEN: {"corda-network-service", "corda-node"}, ENT: {"cenm"}}[name])
     for step in found.values():
         if chart_parts.HOOK_PULL_SECRET in step.patches:
-            hooks = [m for n, m in sketches(step, "Job").items() if n.endswith("-hook")]
+            hooks = [m for n, m in find_placeholders(step, "Job").items() if n.endswith("-hook")]
             assert len(hooks) == 2
             for hook in hooks:
                 assert hook["spec"]["template"]["spec"]["imagePullSecrets"] == [{"name": "regcred"}]
@@ -257,7 +257,7 @@ def test_enterprise_nodes_advertise_their_own_port() -> None:
     found = releases(network(ENT))
     nodes = [s for s in found.values() if s.chart == "enterprise-node"]
     assert all(chart_parts.ADVERTISED_PORT in s.patches for s in nodes)
-    (conf,) = sketches(found[f"{WEST[ENT]}/{NODE}"], "ConfigMap").values()
+    (conf,) = find_placeholders(found[f"{WEST[ENT]}/{NODE}"], "ConfigMap").values()
     assert f'additionalP2PAddresses: ["{NODE}.west.example.test:15010"]' in conf["data"]["node.conf"]
 
 
@@ -273,7 +273,7 @@ def test_the_network_map_is_called_as_its_certificate() -> None:
     """Another prefix than CENM's release gives a host without a certificate, or `-nms`."""
     found = releases(network(ENT))
     assert found[f"{EAST[ENT]}/networkmap"].values["prefix"] == "cenm"
-    (host,) = sketches(found[f"{EAST[ENT]}/networkmap"], "Host").values()
+    (host,) = find_placeholders(found[f"{EAST[ENT]}/networkmap"], "Host").values()
     assert host["spec"]["hostname"] == "cenm-nms.east.example.test"
 
 
@@ -313,7 +313,7 @@ def test_keys_stay_when_a_release_goes(name: str) -> None:
     for step in releases(network(name)).values():
         for path in ("settings", "nodeConf"):
             assert step.values.get(path, {}).get("removeKeysOnDelete", False) is False
-        for job, manifest in sketches(step, "Job").items() if step.origin == "ledger" else ():
+        for job, manifest in find_placeholders(step, "Job").items() if step.origin == "ledger" else ():
             if job.endswith("-pre-delete-hook"):
                 (container,) = manifest["spec"]["template"]["spec"]["containers"]
                 assert "deleteSecret" not in container["args"][0]
@@ -337,7 +337,7 @@ def test_images_come_from_where_the_licence_is() -> None:
         for step in found.values()
         if step.origin == "ledger"
         for kind in ("Job", "StatefulSet")
-        for pod in (m["spec"]["template"]["spec"] for m in sketches(step, kind).values())
+        for pod in (m["spec"]["template"]["spec"] for m in find_placeholders(step, kind).values())
     ]
     images = {c["image"] for pod in pods for c in [*pod.get("initContainers", ()), *pod["containers"]]}
     ours = {image for image in images if "enterprise" in image}

@@ -12,6 +12,7 @@ from cryptography import x509
 from bevel_tui.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.corrections import take_back_corrections
 from bevel_tui.platforms.common.pod_commands import PodAnswer
 from bevel_tui.platforms.fabric.health.issued_certificates import judge
 from bevel_tui.platforms.fabric.patch_names import GOSSIP_ENDPOINT, NO_DOCKER, NO_JOB_TOKEN
@@ -61,7 +62,7 @@ def test_only_peers_that_build_chaincodes_keep_docker() -> None:
     ("exposure", "release", "patch"), [("open", "peer0", GOSSIP_ENDPOINT), ("closed", "commit-asset", NO_JOB_TOKEN)]
 )
 def test_optional_patches_alone_upgrade_no_release(exposure: str, release: str, patch: str) -> None:
-    step = releases(make_network(exposure))[release]
+    step = take_back_corrections(releases(make_network(exposure))[release], {})
     assert patch in step.patches
     installed = release_digest(
         replace(step, patches=tuple(name for name in step.patches if name != patch)), "chart", {}

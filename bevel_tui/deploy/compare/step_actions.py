@@ -21,6 +21,7 @@ from bevel_tui.deploy.compare import foreign_releases
 from bevel_tui.deploy.compare.adopted_release_values import KEPT, decide_kept_release, keeps_values
 from bevel_tui.deploy.compare.changed_workloads import changed_workload, is_in_manifest
 from bevel_tui.deploy.compare.installed_release import compare_release
+from bevel_tui.deploy.compare.secret_variables import has_old_secrets
 from bevel_tui.deploy.decide.decision import NOTHING, Decision
 from bevel_tui.deploy.decide.repair_table import TABLE, find_situation, hooks_of
 from bevel_tui.deploy.dns.addresses import gateway_of
@@ -188,6 +189,8 @@ async def _decide_release(
         damage, ready = await inspect_objects(cluster, step, records)
         if damage := damage or await changed_workload(cluster, step, records):
             situation, cause = "damaged", f"it is installed, but {damage}"
+        elif await has_old_secrets(ctx, cluster, step, records[-1]):
+            situation, cause, ready = "different", "a secret in its `env` has changed", False
         elif compared.corrections and ctx.options.corrections:
             situation, cause, ready = "different", "this version of bevel-tui corrects it", False
     repair = TABLE[situation, hooks_of(step.expects)]

@@ -9,13 +9,24 @@ from dataclasses import replace
 
 from bevel_tui.clusters import object_values
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.labels import CHART, CLOSED, DEFAULTS, DIGEST, NETWORK, PATCHED, REVISION_PREFIX, TAKEN_OVER
+from bevel_tui.clusters.labels import (
+    CHART,
+    CLOSED,
+    DEFAULTS,
+    DIGEST,
+    ENV_STAMP,
+    NETWORK,
+    PATCHED,
+    REVISION_PREFIX,
+    TAKEN_OVER,
+)
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
 from bevel_tui.deploy.compare.adopted_release_values import KEPT
 from bevel_tui.deploy.compare.installed_release import digest_patched_chart
+from bevel_tui.deploy.compare.secret_variables import add_stamp, stamp_secret
 from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.decide.release_digests import LENGTH, release_digest
 from bevel_tui.deploy.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
@@ -137,9 +148,13 @@ async def _prepare_operation(
     access = ctx.access(step)
     values = await fill_cluster_values(step.values, access.client, in_plan(ctx, step.cluster))
     values = await object_values.fill_object_values(values, access.client)
+    labels = await _record_labels(ctx, step, decision, digest)
+    if step.env_secret is not None and decision.form is None:
+        labels[ENV_STAMP] = stamp_secret(await access.client.get(step.env_secret) or {})
+        values = add_stamp(values, step.env_secret.name, labels[ENV_STAMP])
     folder = ctx.tools.folder / step.id.replace("/", "_")
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-    # A stand-in's manifests are made from the values, so they need the cluster's values. Secrets are never added.
+    # A placeholder's manifests are made from the values, so they need the cluster's values. Secrets are never added.
     chart = await ctx.tools.charts.prepare(replace(step, values=values), folder, ctx.handoffs.files_of(step.id))
     return Operation(
         verb="install" if decision.repair is None or decision.repair.verb is None else decision.repair.verb,
@@ -149,7 +164,7 @@ async def _prepare_operation(
         context=access.context,
         chart=chart,
         values=ctx.tools.secrets.fill(values),
-        labels=await _record_labels(ctx, step, decision, digest),
+        labels=labels,
         hook_timeout=hook_timeout,
     )
 

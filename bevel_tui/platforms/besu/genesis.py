@@ -19,6 +19,8 @@ def build_additions(besu: Besu) -> dict[str, Any]:
     if "osaka" in forks:
         # Osaka would limit a transaction to 16.8 million gas, whatever a block can hold
         config[besu.consensus] = {"pertxgaslimit": 0}
+    if besu.empty_block_period and besu.consensus == "qbft":
+        config["qbft"] = {**config.get("qbft", {}), "emptyblockperiodseconds": besu.empty_block_period}
     additions = {
         "config": config,
         "gasLimit": None if besu.gas_limit is None else hex(besu.gas_limit),

@@ -1,4 +1,4 @@
-"""Reduced manifests of the Besu charts, and the behaviour of their pods. Expected objects, stand-in charts and the
+"""Reduced manifests of the Besu charts, and the behaviour of their pods. Expected objects, placeholder charts and the
 sandbox use them.
 
 Names, hooks and inputs are those in hyperledger-besu/charts of Bevel v1.3.0.

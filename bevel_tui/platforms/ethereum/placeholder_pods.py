@@ -95,7 +95,7 @@ def charts(
                 ServedPort(8545, "json-rpc"),
                 ServedPort(8546, "ws"),
                 ServedPort(30303, "rlpx"),
-                ServedPort(9545, "http"),
+                ServedPort(9545, "ethereum-metrics"),
                 player=node_player,
                 consensus=CONSENSUS,
             ),

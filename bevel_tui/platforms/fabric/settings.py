@@ -12,6 +12,7 @@ from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model
 from bevel_tui.platforms.fabric import images
 from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
+from bevel_tui.records.variables import Variables
 
 ChannelName = Annotated[str, Field(max_length=11, pattern=r"^[a-z]([a-z0-9-]*[a-z0-9])?$")]
 #: a part of a URL in a script: without characters that have a meaning in shells or URLs
@@ -192,6 +193,11 @@ class Chaincode(Model):
     external: ExternalChaincode | None = Field(
         None, description="Settings for running the chaincode as a server (Fabric 2.5 only)."
     )
+    env: Variables = Field(
+        {},
+        description="Environment variables of its server, as texts or secret references. They take precedence over those "
+        "of the role `chaincode`. A change restarts the server, and needs no new version or sequence.",
+    )
     endorsement: SignaturePolicy | None = Field(
         None,
         description=(
@@ -243,6 +249,8 @@ class Chaincode(Model):
             raise ValueError("exactly one of source, repository and external must be specified")
         if self.channel and self.channels:
             raise ValueError("specify either channel or channels")
+        if self.env and self.source is None and not (self.external and self.external.image):
+            raise ValueError("env is only for a server that bevel-tui runs: a chaincode with source or external.image")
         if self.source is None and self.registry is not None:
             raise ValueError("registry is only for a chaincode with source")
         if self.source is not None and (self.sequence != 1 or not (self.version == "1" or self.has_source_version)):

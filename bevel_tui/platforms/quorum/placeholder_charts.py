@@ -1,4 +1,4 @@
-"""Reduced manifests of the GoQuorum charts, and the behaviour of their pods. Expected objects, stand-in charts and
+"""Reduced manifests of the GoQuorum charts, and the behaviour of their pods. Expected objects, placeholder charts and
 the sandbox use them.
 
 Names, hooks and inputs are those in quorum/charts of Bevel v1.3.0, with the patches of bevel-tui.

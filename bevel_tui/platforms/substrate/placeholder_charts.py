@@ -1,4 +1,4 @@
-"""Reduced manifests of the Substrate charts. Expected objects, stand-in charts and the sandbox use them.
+"""Reduced manifests of the Substrate charts. Expected objects, placeholder charts and the sandbox use them.
 
 Names, hooks and inputs are those in substrate/charts of Bevel v1.3.0.
 """

@@ -1,4 +1,4 @@
-"""Reduced manifests of the Fabric charts, for `expects`, stand-in charts and the sandbox.
+"""Reduced manifests of the Fabric charts, for `expects`, placeholder charts and the sandbox.
 
 Names, hooks and inputs are those of hyperledger-fabric/charts in Bevel v1.3.0, for Fabric 2.2 and 2.5.
 """
@@ -17,7 +17,7 @@ from bevel_tui.platforms.fabric.placeholders.nodes import orderer, peer
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 
-SKETCHES: dict[str, Callable[[Chart], list[MutableObject]]] = {
+BUILDERS: dict[str, Callable[[Chart], list[MutableObject]]] = {
     "fabric-ca-server": ca,
     "fabric-orderernode": orderer,
     "fabric-peernode": peer,
@@ -38,4 +38,4 @@ SKETCHES: dict[str, Callable[[Chart], list[MutableObject]]] = {
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a Fabric release. Raises KeyError for a chart of another platform."""
     chart = Chart(step)
-    return with_placement(SKETCHES[step.chart](chart), chart)
+    return with_placement(BUILDERS[step.chart](chart), chart)

@@ -22,6 +22,7 @@ from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
 from bevel_tui.platforms.fabric.steps.corrections import correct_release
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
+from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, ReleaseStep
@@ -194,12 +195,19 @@ class View:
             earlier=tuple(
                 self.correct_metrics(form, patches) for form in earlier_forms(release.chart, values, patches)
             ),
+            env=self.read_variables(release),
             **more,
         )
         if "expects" not in more:
             step = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
         step = adapt_containers(self.network, step)
         return step if organization.state == "existing" else correct_release(self.network, step)
+
+    def read_variables(self, release: NamedRelease) -> Mapping[str, str | SecretRef]:
+        """The `env` of a chaincode, if the release is its server."""
+        if release.role != "chaincode":
+            return {}
+        return next((one.env for one in self.platform.chaincodes if one.name == release.chaincode), {})
 
     def correct_metrics(self, form: EarlierForm, patches: tuple[str, ...]) -> EarlierForm:
         """The earlier form of a node, with a reason for an upgrade if the preset needs its metrics, which were off."""

@@ -1,0 +1,114 @@
+"""The preset's `env` for the main container of a role or a chaincode, as variables of the pod policy.
+
+A secret goes into a Secret of the release, so Helm's values and the pod's spec hold only its name. The placeholder chart
+tells which container is the main one, and which of its variables bevel-tui relies on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, POD_POLICY, extend_policy, find_purpose, read_policy
+from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
+from bevel_tui.platforms.common.release_steps import secret_reference
+from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.network import Network
+from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.pods import Role
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, SecretStep, SecretValue, Step
+
+Stated = Mapping[str, str | SecretRef]
+
+
+def add_stated_variables(network: Network, steps: Iterable[Step]) -> list[Step]:
+    """Return the steps with their variables and Secrets. Raises BevelError(PRESET_INVALID) if one overrides a planned one."""
+    roles = find_roles(network)
+    for cluster in network.clusters:
+        roles[gateway_ready_id(cluster.name)], roles[external_dns_id(cluster.name)] = "gateway", "external-dns"
+    changed_steps: list[Step] = []
+    for step in steps:
+        if isinstance(step, ReleaseStep) and step.id in roles:
+            changed_steps += _add_variables(network, step, roles[step.id])
+        else:
+            changed_steps.append(step)
+    return changed_steps
+
+
+def _read_stated(network: Network, cluster: str, role: Role) -> Stated:
+    places = (network.pods.roles.get(role), network.cluster(cluster).pods.roles.get(role))
+    return {name: value for place in places if place is not None for name, value in getattr(place, "env", {}).items()}
+
+
+def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step]:
+    """Return the release, after its Secret if it needs one."""
+    for_node = {**_read_stated(network, step.cluster, role), **step.env}
+    for_manager = _read_stated(network, step.cluster, "transaction-manager") if role == "member" else {}
+    if not for_node and not for_manager:
+        return [step]
+    objects, secret_name = manifests(step), f"{step.release}-env"
+    variables = dict(read_policy(step.values).get("variables", {}))
+    secrets: dict[str, SecretValue] = {}
+    for workload, container in _list_main_containers(objects):
+        is_manager = role == "member" and workload.startswith(MANAGER_PREFIX)
+        stated, name = for_manager if is_manager else for_node, container["name"]
+        _refuse_planned(step, stated, container, objects)
+        for variable, value in sorted(stated.items()):
+            if isinstance(value, SecretRef):
+                key = f"{name}.{variable}"
+                secrets[key] = secret_reference(value)
+                source: Object = {"valueFrom": {"secretKeyRef": {"name": secret_name, "key": key}}}
+            else:
+                source = {"value": value.replace("$", "$$")}  # Kubernetes would expand $(NAME)
+            variables[name] = [*variables.get(name, ()), {"name": variable, **source}]
+    if variables == read_policy(step.values).get("variables", {}):
+        return [step]
+    if POD_POLICY not in step.patches:
+        step = replace(step, values=extend_policy(step.values, keepsToken=True), patches=(*step.patches, POD_POLICY))
+    step = replace(step, values=extend_policy(step.values, variables=variables), earlier=())
+    if not secrets:
+        return [step]
+    secret = _plan_secret(step, secret_name, secrets)
+    reference = ObjectRef("v1", "Secret", secret_name, step.namespace)
+    return [secret, replace(step, needs=(*step.needs, secret.id), env_secret=reference)]
+
+
+def _list_main_containers(objects: Sequence[Object]) -> Iterator[tuple[str, Object]]:
+    """Yield the name of each workload that keeps running, with its main container."""
+    for workload in (one for one in objects if one["kind"] in LONG_RUNNING):
+        pod = get_pod_spec(workload)
+        for container in pod["containers"]:
+            if find_purpose(pod, container["name"]) == "main":
+                yield workload["metadata"]["name"], container
+
+
+def _refuse_planned(step: ReleaseStep, stated: Stated, container: Object, objects: Sequence[Object]) -> None:
+    planned = {variable["name"] for variable in container.get("env") or ()}
+    sources = {source.get("configMapRef", {}).get("name") for source in container.get("envFrom") or ()}
+    for obj in objects:
+        if obj["kind"] == "ConfigMap" and obj["metadata"]["name"] in sources:
+            planned.update(obj["data"])
+    if conflicts := sorted(planned.intersection(stated)):
+        raise BevelError(
+            Code.PRESET_INVALID,
+            "The preset's `env` overrides variables that bevel-tui relies on.",
+            details=tuple(f"env.{name}: bevel-tui sets it for {step.chart}" for name in conflicts),
+            remedy="Remove these variables from the preset.",
+        )
+
+
+def _plan_secret(step: ReleaseStep, name: str, secrets: Mapping[str, SecretValue]) -> SecretStep:
+    return SecretStep(
+        id=secret_id(step.cluster, str(step.namespace), name),
+        cluster=step.cluster,
+        namespace=step.namespace,
+        organization=step.organization,
+        managed=step.managed,
+        needs=(namespace_id(step.cluster, str(step.namespace)),),
+        estimate=0.1,
+        name=name,
+        data=tuple(secrets.items()),
+    )
