@@ -24,6 +24,7 @@ DEFAULTS: dict[str, str] = {
     "dashboard.places": "5", "dashboard.previous": "p", "dashboard.prompt": "A", "dashboard.root": "u",
     "dashboard.shell": "exclamation_mark", "dashboard.tab-checks": "2", "dashboard.test": "t",
     "dashboard.timeline": "4", "dashboard.yaml": "y",
+    "demo.next": "ctrl+n",
     "dialog.back": "escape", "dialog.next": "right,down", "dialog.page-down": "pagedown", "dialog.page-up": "pageup",
     "dialog.previous": "left,up",
     "file.back": "escape", "file.complete": "tab", "file.list": "down",

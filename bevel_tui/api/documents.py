@@ -48,8 +48,9 @@ def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
     Indy has IP addresses as hosts. Without a fixed address in the preset, they are only known after a run.
     """
     from bevel_tui.deploy.run.outcome_exit_code import list_endpoints
+    from bevel_tui.platforms.common.pod_roles import find_roles
 
-    return list_endpoints(plan(network).steps, {})
+    return list_endpoints(plan(network).steps, {}, find_roles(network))
 
 
 def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imported:

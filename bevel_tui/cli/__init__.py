@@ -14,14 +14,19 @@ import click
 from bevel_tui import __version__
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
-from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, HIDDEN, MODULES, SECTIONS
+from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
 from bevel_tui.records.errors import BevelError, ExitCode
 
-_EPILOG = """\b
+_EXIT_CODES = """\b
 Exit codes: 0 ok, 1 deployment failed, 2 usage or invalid preset, 3 a cluster
 cannot be used, 4 timed out, 5 deployed but not reachable, 6 plan --exit-code
 with changes pending, 7 diagnose found errors or a certificate expires soon,
 130 interrupted."""
+_MORE_HELP = (
+    ("bevel-tui help COMMAND", "the options of a command"),
+    ("bevel-tui help CODE", "the meaning of a code, such as POD-CRASH"),
+    ("bevel-tui help all", "all commands, and the exit codes"),
+)
 
 #: options of kubectl that bevel-tui has, too
 _KUBECTL = ("--kubeconfig", "--context", "-n", "--namespace")
@@ -51,35 +56,42 @@ class _Commands(help_format.Group):
         return super().resolve_command(ctx, [ALIASES.get(args[0], args[0]), *args[1:]])
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the commands before the options, which are those of `deploy`."""
+        """List the everyday commands. `help all` lists all, and the options, which are those of `deploy`."""
         self.format_commands(ctx, formatter)
-        help_format.GroupedCommand.format_options(self, ctx, formatter)
+        if ctx.meta.get(SHOWS_ALL):
+            help_format.GroupedCommand.format_options(self, ctx, formatter)
+            formatter.write_paragraph()
+            formatter.write_text(_EXIT_CODES)
+            return
+        with formatter.section("More"):
+            formatter.write_dl(_MORE_HELP)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands without importing them."""
-        width = max(map(len, COMMANDS))
+        names = COMMANDS if ctx.meta.get(SHOWS_ALL) else EVERYDAY
+        width = max(map(len, names))
         for heading, commands in SECTIONS.items():
-            with formatter.section(heading):
-                formatter.write_dl([(name.ljust(width), description) for name, description in commands.items()])
+            if rows := [(name.ljust(width), description) for name, description in commands.items() if name in names]:
+                with formatter.section(heading):
+                    formatter.write_dl(rows)
 
 
 @click.group(
     cls=_Commands,
     invoke_without_command=True,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
-    epilog=_EPILOG,
 )
 @shared.preset
 @shared.deployment
 @click.version_option(__version__, prog_name="bevel-tui", message="%(prog)s %(version)s")
 @click.pass_context
 def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
-    """Deploy a Hyperledger Bevel network to Kubernetes clusters and verify that it is reachable.
+    """Deploy a ledger network to Kubernetes clusters, and keep it running.
 
     \b
-    bevel-tui                                               open the wizard
-    bevel-tui deploy --preset besu-two-clusters --sandbox   rehearse
-    bevel-tui deploy --preset my-network.yaml               deploy
+    bevel-tui demo                     see it work, on simulated clusters
+    bevel-tui                          open the wizard
+    bevel-tui deploy my-network.yaml   deploy a preset
     """
     if ctx.invoked_subcommand is not None:
         misplaced_options = [

@@ -52,9 +52,10 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
     \b
     Examples:
-      bevel-tui deploy --preset besu-two-clusters --sandbox   rehearse
-      bevel-tui deploy --preset my-network.yaml               confirm, deploy
-      bevel-tui deploy --preset my-network.yaml --yes         no prompt
+      bevel-tui deploy my-network.yaml              show the effects, ask
+      bevel-tui deploy my-network.yaml --yes        no prompt
+      bevel-tui deploy my-network                   resume a stopped network
+      bevel-tui deploy besu-two-clusters --sandbox  rehearse
     """
     ctx.exit(deploy(shared.require_preset(preset), **given))
 
@@ -86,12 +87,15 @@ def deploy(preset: str, **options: object) -> int:
 
 async def _run_deployment(preset: str, options: Deployment) -> int:
     from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.output import short_summary
+    from bevel_tui.output.choose_renderer import results
     from bevel_tui.views.next_steps import after, lines
     from bevel_tui.views.run_panels import without_records
 
     if options.output == "screen" and not shows_screens():
         raise BevelError(Code.USAGE, "-o screen needs a terminal.", remedy="Use -o text or -o jsonl.")
     network = shared.load_network(preset, options.own, decide=False)
+    preset_file = preset if shared.get_found_network() is None else None
     plan = api.plan(network)
     for source in filter(None, (options.charts, options.gateway_charts)):
         _must_exist(source)
@@ -113,7 +117,7 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )
     if options.output == "screen":
-        code, view = await _on_screen(preset, network, run_options, options)
+        code, view = await _on_screen(preset_file, network, run_options, options)
     else:
         with cancel_on_signals() as cancel:
             async with _open_clusters(network, options) as (network, kubeconfig):
@@ -122,14 +126,18 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
     if options.output in ("text", "plain") or (options.output == "screen" and not is_served()):
         steps = after(
             view.finished,
-            preset,
+            preset_file,
             flags=shared.repeat_options(options.own),
             kubeconfig=options.kubeconfig,
             rehearsal=options.sandbox,
             records_missing=any(without_records(view)),
             checks=view.checks,
+            network=None if options.sandbox else network,
         )
-        write_summary(view, options.color, lines((*onto_path(), *steps)))
+        if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
+            short_summary.write(results(colour=options.color), view, view.finished, (*onto_path(), *steps[:1]))
+        else:
+            write_summary(view, options.color, lines((*onto_path(), *steps)))
     return code
 
 
@@ -147,7 +155,7 @@ def onto_path() -> tuple[NextStep, ...]:
 
 
 async def _on_screen(
-    preset: str, network: Network, run_options: RunOptions, options: Deployment
+    preset: str | None, network: Network, run_options: RunOptions, options: Deployment
 ) -> tuple[int, RunView]:
     """Show the run on a screen. Simulated clusters stay until the user leaves it. Raises BevelError."""
     from bevel_tui import settings
@@ -177,20 +185,10 @@ async def _open_clusters(network: Network, options: Deployment) -> AsyncIterator
     if not options.sandbox:
         yield network, options.kubeconfig
         return
-    from bevel_tui.sandbox.practice import create_dns_credentials
-    from bevel_tui.sandbox.process import start
+    from bevel_tui.sandbox.practice import simulate_clusters
 
-    sandbox_clusters = tuple(cluster.model_copy(update={"kubeconfig": None}) for cluster in network.clusters)
-    handle = await start(
-        list(dict.fromkeys(cluster.context for cluster in sandbox_clusters)),
-        speed=options.speed,
-        domains=[cluster.domain for cluster in sandbox_clusters if cluster.domain],
-    )
-    try:
-        await create_dns_credentials(network, str(handle.kubeconfig))
-        yield network.model_copy(update={"clusters": sandbox_clusters}), str(handle.kubeconfig)
-    finally:
-        await handle.stop()
+    async with simulate_clusters(network, speed=options.speed) as simulated:
+        yield simulated
 
 
 def _must_exist(charts: str) -> None:

@@ -6,15 +6,19 @@ from collections.abc import Callable
 
 import click
 
+from bevel_tui.cli.common.command_names import SHOWS_ALL
+
 
 @click.command(hidden=True)
-@click.argument("path", metavar="[COMMAND | CODE]...", nargs=-1)
+@click.argument("path", metavar="[all | COMMAND | CODE]...", nargs=-1)
 @click.pass_context
 def command(ctx: click.Context, /, path: tuple[str, ...]) -> None:
     """Show help for a command, or explain a code such as POD-CRASH, dns-address or lease-held."""
     from bevel_tui.output.pager import paged, write_markdown
 
     context = ctx.find_root()
+    if path == ("all",):
+        context.meta[SHOWS_ALL], path = True, ()
     for name in path:
         if not isinstance(context.command, click.Group):
             break
@@ -47,6 +51,6 @@ def _explain_code(code: str, *, write: Callable[[str], None]) -> None:
         raise BevelError(
             Code.USAGE,
             f"There is no command or code named {code!r}.",
-            remedy=f"Did you mean {similar_codes}?" if similar_codes else "bevel-tui --help lists the commands.",
+            remedy=f"Did you mean {similar_codes}?" if similar_codes else "bevel-tui help all lists the commands.",
         )
     write(text)

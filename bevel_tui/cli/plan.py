@@ -36,9 +36,9 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
     \b
     Examples:
-      bevel-tui plan --preset my-network.yaml             every step, offline
-      bevel-tui plan --preset my-network.yaml --diff      what would change
-      bevel-tui plan --preset my-network.yaml -o mermaid  as a diagram
+      bevel-tui plan my-network.yaml                   every step, offline
+      bevel-tui plan my-network.yaml --diff            what would happen
+      bevel-tui plan my-network.yaml --manifests peer0
     """
     from bevel_tui.output.pager import paged
 

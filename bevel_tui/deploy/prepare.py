@@ -63,7 +63,7 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
 def _announce_effects(run: Run, ctx: RunContext) -> None:
     for effect in run.history.effects:
         level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
-        ctx.emit(Notice(level=level, text=str(effect), code=effect.code or None))
+        ctx.emit(Notice(level=level, text=str(effect), code=effect.code or None, is_effect=True))
     if corrections := list_available_corrections(ctx.decisions):
         security = sum(correction.is_security for correction in corrections)
         text = (

@@ -76,7 +76,8 @@ def _print_next_steps(paper: Paper, next_steps: Sequence[str]) -> None:
             paper.line(f"  {step}")
 
 
-def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
+def describe_verdict(paper: Paper, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
+    """The sign and the sentence that begin every summary."""
     took = duration(finished.duration)
     past_participle = _DONE.get(view.command, "done")
     network_text = f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
@@ -109,15 +110,19 @@ def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
     if refused(finished):
         sentences[finished.outcome] = f"{network_text} could not be {past_participle}. Nothing was changed."
         sentences["interrupted"] = f"Interrupted. {network_text} was not changed."
-    paper.line((f"{glyph(state, unicode=paper.unicode)} ", style(state)), (sentences[finished.outcome], "bold"))
+    return (f"{glyph(state, unicode=paper.unicode)} ", style(state)), (sentences[finished.outcome], "bold")
+
+
+def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
+    paper.line(*describe_verdict(paper, view, finished))
     if view.simulated:
         paper.line(f"  simulated clusters: {', '.join(view.simulated)}; no containers were started")
-    stand_ins = [s.label for s in view.steps.values() if s.applied is not None and s.applied.stand_in]
-    if stand_ins:
-        shown_names = tuple(dict.fromkeys(stand_ins))[:4]
-        other_count = sum(name not in shown_names for name in stand_ins)
+    placeholders = [s.label for s in view.steps.values() if s.applied is not None and s.applied.stand_in]
+    if placeholders:
+        shown_names = tuple(dict.fromkeys(placeholders))[:4]
+        other_count = sum(name not in shown_names for name in placeholders)
         more = f" and {other_count} more" if other_count else ""
-        paper.line(f"  placeholder charts: {plural(len(stand_ins), 'release')} ({', '.join(shown_names)}{more})")
+        paper.line(f"  placeholder charts: {plural(len(placeholders), 'release')} ({', '.join(shown_names)}{more})")
 
 
 def _is_reachable(view: RunView) -> bool:

@@ -229,7 +229,10 @@ class LogLine(Event):
 
 
 class Notice(Event):
-    """An informational message, for example that a placeholder chart is in use. `code` is set for messages that programs act on."""
+    """An informational message, for example that a placeholder chart is in use. `code` is set for messages that programs act on.
+
+    `is_effect`: it announces what the run will do to the ledger, as `plan --diff` does.
+    """
 
     type: Literal["notice"] = "notice"
     level: Literal["info", "warning"] = "info"
@@ -237,6 +240,7 @@ class Notice(Event):
     step: str | None = None
     text: str
     code: str | None = None
+    is_effect: bool = False
 
 
 #: `Notice.code`: a removal has kept the volumes, keys and genesis
@@ -304,6 +308,8 @@ class EndpointSummary(BaseModel):
     exposed: bool = True
     #: clients need the token and the CA certificate that `bevel-tui connect` writes
     needs_token: bool = False
+    #: the one endpoint of its organization that applications should try first
+    is_main: bool = False
 
 
 class RunFinished(Event):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from contextlib import AsyncExitStack
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack, asynccontextmanager
 
 from bevel_tui.gateways import external_dns
 from bevel_tui.kube.client import KubeClient, ref_of
@@ -11,6 +12,23 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.sandbox.faults.partition import set_firewall
+from bevel_tui.sandbox.process import start
+
+
+@asynccontextmanager
+async def simulate_clusters(network: Network, *, speed: float) -> AsyncIterator[tuple[Network, str]]:
+    """Yield the Network and the kubeconfig for simulated clusters that end with the context. Raises BevelError(SANDBOX)."""
+    clusters = tuple(cluster.model_copy(update={"kubeconfig": None}) for cluster in network.clusters)
+    handle = await start(
+        list(dict.fromkeys(cluster.context for cluster in clusters)),
+        speed=speed,
+        domains=[cluster.domain for cluster in clusters if cluster.domain],
+    )
+    try:
+        await create_dns_credentials(network, str(handle.kubeconfig))
+        yield network.model_copy(update={"clusters": clusters}), str(handle.kubeconfig)
+    finally:
+        await handle.stop()
 
 
 async def create_dns_credentials(network: Network, kubeconfig: str) -> None:

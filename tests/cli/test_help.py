@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import click
 import pytest
+from click.testing import CliRunner
 
 from bevel_tui.cli import SECTIONS, cli
 from bevel_tui.cli.common.help_format import GROUPS
@@ -47,9 +48,15 @@ def test_help_fits_a_terminal_and_its_examples_are_taken(path: str) -> None:
     assert examples or path in PLAIN or path.count(" ") > 1
 
 
-def test_help_groups_commands_and_shared_options() -> None:
-    lines = shown("bevel-tui")
+def test_help_all_groups_every_command_and_option() -> None:
+    lines = CliRunner().invoke(cli, ["help", "all"]).output.splitlines()
     assert [f"{title}:" for title in SECTIONS] == [line for line in lines if line.removesuffix(":") in SECTIONS]
     assert [f"{title}:" for title in GROUPS] == [line for line in lines if line.removesuffix(":") in GROUPS]
     listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
     assert {path.split()[1] for path in COMMANDS if path.count(" ") == 1} <= listed
+
+
+def test_help_shows_twelve_commands_in_forty_lines() -> None:
+    lines = shown("bevel-tui")
+    listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
+    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 12 and len(lines) <= 40

@@ -154,5 +154,5 @@ async def test_address_in_the_preset_is_compared_with_the_genesis() -> None:
 
 def test_the_summary_names_addresses_once_they_are_known() -> None:
     step = ReleaseStep(id="r", cluster="east", release="r", chart="c", chart_version="1", endpoints=(endpoint(),))
-    assert [e.url for e in list_endpoints([step], {})] == ["tcp://<gateway of east>:15010"]
-    assert [e.url for e in list_endpoints([step], {"e": "192.0.2.1"})] == ["tcp://192.0.2.1:15010"]
+    assert [e.url for e in list_endpoints([step], {}, {})] == ["tcp://<gateway of east>:15010"]
+    assert [e.url for e in list_endpoints([step], {"e": "192.0.2.1"}, {})] == ["tcp://192.0.2.1:15010"]

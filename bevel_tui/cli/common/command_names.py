@@ -5,6 +5,7 @@ from __future__ import annotations
 #: commands by heading, with their descriptions; `bevel_tui.cli.<command>` declares each
 SECTIONS = {
     "Start": {
+        "demo": "Deploy, break and heal a simulated network. It needs nothing.",
         "setup": "Open the wizard to create a preset and deploy a network.",
         "adopt": "Write a preset for a network deployed with Bevel, Flux or Helm.",
         "presets": "List the shipped presets, or print one.",
@@ -49,6 +50,27 @@ SECTIONS = {
     },
 }
 COMMANDS = tuple(name for commands in SECTIONS.values() for name in commands)
+
+#: the commands that `--help` lists; `help all` lists the others, too
+EVERYDAY = frozenset(
+    {
+        "demo",
+        "setup",
+        "deploy",
+        "plan",
+        "renew",
+        "backup",
+        "restore",
+        "destroy",
+        "status",
+        "check",
+        "dashboard",
+        "contract",
+    }
+)
+
+#: key in the `meta` of a click context: the help lists all commands
+SHOWS_ALL = "bevel_tui.shows_all"
 
 #: commands whose module has another name
 MODULES = {"import": "import_network"}

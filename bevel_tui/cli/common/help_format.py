@@ -112,7 +112,11 @@ class Group(GroupedCommand, click.Group):
             return super().resolve_command(ctx, args)
         except click.UsageError as error:
             meant = suggest_command(args[0], self.list_commands(ctx))
-            hint = f"Did you mean '{meant}'?" if meant else f"{ctx.command_path} --help lists the commands."
+            hint = (
+                f"Did you mean '{meant}'?"
+                if meant
+                else f"{ctx.command_path} {'--help' if ctx.parent else 'help all'} lists the commands."
+            )
             raise click.UsageError(f"{error.message} {hint}", ctx) from None
 
 

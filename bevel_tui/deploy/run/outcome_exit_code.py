@@ -12,6 +12,9 @@ from bevel_tui.records.errors import EXIT, Code, ExitCode
 from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 
+#: the roles of nodes that applications call, the most suitable first
+_FOR_APPLICATIONS = ("peer", "member", "node", "validator", "steward", "notary", "orderer")
+
 
 def judge_run(
     steps: Mapping[str, Step],
@@ -107,11 +110,19 @@ def to_planned_step(step: Step) -> PlannedStep:
     )
 
 
-def list_endpoints(steps: Iterable[Step], hosts: Mapping[str, str]) -> tuple[EndpointSummary, ...]:
+def list_endpoints(
+    steps: Iterable[Step], hosts: Mapping[str, str], roles: Mapping[str, str]
+) -> tuple[EndpointSummary, ...]:
     """Return every endpoint that the releases of a plan open, in the order of the plan.
 
-    `hosts` has actual addresses by id.
+    `hosts` has actual addresses by id, and `roles` the roles of nodes by step.
     """
+    releases = [step for step in steps if isinstance(step, ReleaseStep) and step.endpoints]
+    main_ids: dict[str | None, str] = {}
+    for role in _FOR_APPLICATIONS:
+        for step in releases:
+            if roles.get(step.id) == role:
+                main_ids.setdefault(step.organization, step.endpoints[0].id)
     return tuple(
         EndpointSummary(
             id=endpoint.id,
@@ -120,8 +131,8 @@ def list_endpoints(steps: Iterable[Step], hosts: Mapping[str, str]) -> tuple[End
             url=replace(endpoint, host=hosts.get(endpoint.id, endpoint.host)).url,
             exposed=endpoint.exposed,
             needs_token=endpoint.token is not None,
+            is_main=endpoint.id in main_ids.values(),
         )
-        for step in steps
-        if isinstance(step, ReleaseStep)
+        for step in releases
         for endpoint in step.endpoints
     )

@@ -32,6 +32,7 @@ from bevel_tui.deploy.run.step_results import Progress
 from bevel_tui.deploy.run.task_scheduler import Result, Task
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import (
     AnyEvent,
@@ -264,7 +265,9 @@ class Run:
                 duration=seconds,
                 critical_path=critical_path(self.progress.needs, self.progress.results, self.progress.partial_needs),
                 steps=count_outcomes(self.progress.results),
-                endpoints=list_endpoints(self.plan.steps, self.progress.hosts) if self.command != "destroy" else (),
+                endpoints=list_endpoints(self.plan.steps, self.progress.hosts, find_roles(self.network))
+                if self.command != "destroy"
+                else (),
                 error=message,
                 remedy=remedy,
                 code=error_code,

@@ -5,7 +5,7 @@ A run without changes reads nothing here.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 
 from bevel_tui.clusters.state.volume_marks import Images
 from bevel_tui.deploy.decide.decision import Decision
@@ -25,8 +25,8 @@ async def read_node_effects(run: Run, ctx: RunContext) -> list[Effect]:
     past = run.history.former_state
     roles = {**(find_roles(past.applied) if past else {}), **find_roles(run.network)}
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in run.history.removals.early}
-    removed = [step for step in _select_releases(ctx.schedule.removals) if step.id.removeprefix(PREFIX) in roles]
-    changed = [step for step in list_changed_releases(ctx) if step.id in roles]
+    removed = [step for step in _select_releases(ctx.schedule.removals) if _is_node(step, roles)]
+    changed = [step for step in list_changed_releases(ctx) if _is_node(step, roles)]
     volumes = await read_volumes(run, [*(step for step in changed if step.id not in rebuilt_ids), *removed])
     former_steps = {step.id: step for step in run.history.former_steps}
     nodes = []
@@ -56,6 +56,12 @@ def list_changed_releases(ctx: RunContext) -> list[ReleaseStep]:
 
 def _select_releases(steps: Iterable[Step]) -> list[ReleaseStep]:
     return [step for step in steps if isinstance(step, ReleaseStep)]
+
+
+def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
+    """The Jobs that install or approve a chaincode have its role, too."""
+    has_pods = any(item.ref.kind in ("StatefulSet", "Deployment") for item in step.expects)
+    return has_pods and step.id.removeprefix(PREFIX) in roles
 
 
 def _name_action(decision: Decision | None, *, is_rebuilt: bool, has_volumes: bool) -> NodeAction:

@@ -230,10 +230,9 @@ class DeployScreen(BaseScreen):
     def _list_addresses(self, canvas: Canvas) -> list[Line]:
         """One address of each organization, and a call of the first one. A small terminal has them behind the key r."""
         view = self.session.view
-        first_endpoints = {e.organization: e for e in reversed(view.endpoints) if e.exposed}
-        if not first_endpoints or self.has_class("-low"):
+        shown = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main][:4]
+        if not shown or self.has_class("-low"):
             return []
-        shown = [endpoint for endpoint in view.endpoints if endpoint in first_endpoints.values()][:4]
         width = max(len(endpoint.organization) for endpoint in shown)
         lines: list[Line] = [
             (),
@@ -252,7 +251,9 @@ class DeployScreen(BaseScreen):
         """A call of the first endpoint that this machine can reach; empty if there is none."""
         view, loopbacks = self.session.view, self.session.loopbacks
         reachable = (e for e in view.endpoints if e.exposed and (e.url in loopbacks or not view.simulated))
-        endpoint = next(reachable, None) if view.finished is not None and view.finished.exit_code == 0 else None
+        endpoint = min(reachable, key=lambda each: not each.is_main, default=None)
+        if view.finished is None or view.finished.exit_code != 0:
+            return ""
         return call(endpoint, view.platform, loopbacks) if endpoint is not None else ""
 
     def _look_at_network(self) -> None:

@@ -1,0 +1,89 @@
+"""`bevel-tui demo`: the real engine and screens on simulated clusters, which end with the command."""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+from typing import TYPE_CHECKING
+
+import click
+
+from bevel_tui import api
+from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
+
+if TYPE_CHECKING:
+    from bevel_tui.network.model import Network
+
+#: each cluster has half of the validators, so the ledger stops without the link
+PRESET = """
+apiVersion: bevel-tui/v1
+kind: Network
+name: demo
+platform: {type: besu, block_period: 2}
+gateway: {type: ambassador}
+clusters:
+  - {name: east, context: east, domain: east.example.test}
+  - {name: west, context: west, domain: west.example.test}
+organizations:
+  - {name: maker, cluster: east, besu: {validators: 2, members: 0}}
+  - {name: carrier, cluster: west, besu: {validators: 2, members: 0}}
+"""
+#: simulated time runs faster, so that the demo takes about a minute
+SPEED = 5.0
+
+
+@click.command(cls=help_format.Command)
+@click.pass_context
+def command(ctx: click.Context, /) -> None:
+    """Deploy a network to two simulated clusters, send a transaction, cut the link between them, and see it recover.
+
+    The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints lines.
+
+    \b
+    Examples:
+      bevel-tui demo
+    """
+    from bevel_tui.network.load import parse
+
+    shrink_tls_buffers()
+    network = parse(PRESET)
+    if options.shows_screens():
+        ctx.exit(_show_screens(network))
+    from bevel_tui.cli.demo.in_lines import print_demo
+
+    ctx.exit(asyncio.run(print_demo(network, SPEED)))
+
+
+def _show_screens(network: Network) -> int:
+    from bevel_tui import settings
+    from bevel_tui.cli.dashboard import PROBE, build_screen
+    from bevel_tui.cli.demo.in_lines import print_next_steps
+    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.sandbox.practice import set_partition, simulate_clusters
+    from bevel_tui.ui.demo import DemoApp
+    from bevel_tui.ui.deployment.session import Deployment
+
+    deployment = Deployment(
+        network=network,
+        options=api.RunOptions(),
+        clusters=partial(simulate_clusters, speed=SPEED),
+        rehearsal=True,
+    )
+    chosen = settings.load()
+    app = DemoApp(
+        deployment,
+        set_partition=lambda kubeconfig, is_cut: set_partition(kubeconfig, is_cut=is_cut),
+        build_dashboard=lambda network, kubeconfig: build_screen(
+            api.watch([network], kubeconfig=kubeconfig, probe=PROBE),
+            kubeconfig=kubeconfig,
+            network=network.name,
+            rehearsal=True,
+        ),
+        theme=chosen.theme,
+        keymap=chosen.keymap,
+    )
+    with api.terminal_taken():
+        code = app.run()
+    print_next_steps(results())
+    return code or 0

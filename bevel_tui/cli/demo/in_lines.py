@@ -1,0 +1,77 @@
+"""The demo without a terminal: the same stages, as lines."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+
+from bevel_tui import api
+from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.network.model import Network
+from bevel_tui.output import diagnosis as diagnosis_text
+from bevel_tui.output import short_summary, summary
+from bevel_tui.output.choose_renderer import results
+from bevel_tui.output.text_stream import Paper
+from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.sandbox.practice import set_partition, simulate_clusters
+from bevel_tui.views.state import RunView
+
+#: seconds until the diagnosis must have followed a change of the firewall; long for busy machines
+_PATIENCE = 300.0
+#: seconds between two rounds of checks
+_PROBE = 10.0
+_NEXT = (
+    ("bevel-tui", "the wizard, for your own clusters or simulated ones"),
+    ("bevel-tui presets", "examples to start from"),
+)
+
+
+async def print_demo(network: Network, speed: float) -> int:
+    """Return the exit code. Raises BevelError."""
+    paper = results()
+    paper.line(("1. Deploy Besu to two simulated clusters, and send a transaction", "bold"))
+    async with simulate_clusters(network, speed=speed) as (simulated, kubeconfig):
+        view = RunView()
+        with cancel_on_signals() as cancel:
+            async for event in api.deploy(simulated, api.RunOptions(kubeconfig=kubeconfig), cancel=cancel):
+                view.apply(event)
+        if view.finished is None or not short_summary.is_short(view):
+            summary.write(paper, view)
+            return view.finished.exit_code if view.finished else ExitCode.FAILED
+        short_summary.write(paper, view, view.finished)
+        async with api.watch([simulated], kubeconfig=kubeconfig, probe=_PROBE) as watching:
+            snapshots = watching.snapshots()
+            _print_heading(paper, "2. Cut the link between the clusters, and look for the cause")
+            await set_partition(kubeconfig, is_cut=True)
+            broken = await _wait_for(snapshots, lambda found: any(root.code == "NET-PARTITION" for root in found.roots))
+            diagnosis_text.text(paper, broken, looked_at="")
+            _print_heading(paper, "3. Remove the firewall, and wait for the network")
+            await set_partition(kubeconfig, is_cut=False)
+            healed = await _wait_for(snapshots, lambda found: not found.findings)
+            diagnosis_text.text(paper, healed, looked_at="")
+    print_next_steps(paper)
+    return ExitCode.OK
+
+
+def print_next_steps(paper: Paper) -> None:
+    """Say how to go on after the demo."""
+    _print_heading(paper, "The simulated clusters are gone. Next:")
+    for command, purpose in _NEXT:
+        paper.line(f"  {command:<18} {purpose}")
+
+
+def _print_heading(paper: Paper, text: str) -> None:
+    paper.line("")
+    paper.line((text, "bold"))
+
+
+async def _wait_for(snapshots: AsyncIterator[Snapshot], is_reached: Callable[[Diagnosis], bool]) -> Diagnosis:
+    try:
+        async with asyncio.timeout(_PATIENCE):
+            while not is_reached(diagnosis := api.diagnose(await anext(snapshots))):
+                pass
+    except TimeoutError:
+        raise BevelError(Code.TIMEOUT, "The diagnosis did not follow the simulated firewall.") from None
+    return diagnosis
