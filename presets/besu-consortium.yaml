@@ -12,6 +12,7 @@ platform:
   type: besu
   chain_id: 1337
   block_period: 2
+  empty_block_period: 10 # for new networks: seconds between blocks without transactions
   node_allowlist: true
 
 gateway:

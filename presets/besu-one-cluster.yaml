@@ -11,7 +11,8 @@ name: besu-one-cluster
 platform:
   type: besu
   consensus: qbft        # validators vote on every block; with four of them one may fail
-  block_period: 10       # seconds between blocks
+  block_period: 2        # for new networks: seconds between blocks
+  empty_block_period: 10 # for new networks: seconds between blocks without transactions
 
 gateway:
   type: none             # everybody lives in one cluster, so nothing has to be reached from outside

@@ -12,6 +12,8 @@ platform:
   type: besu
   consensus: qbft
   chain_id: 1337
+  block_period: 2        # for new networks: seconds between blocks
+  empty_block_period: 10 # for new networks: seconds between blocks without transactions
 
 gateway:
   type: ambassador       # the only gateway that the Besu charts hold routes for
