@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connect_clusters import simulation_of
@@ -19,14 +21,19 @@ from bevel_tui.clusters.node_roles import (
     reports_consensus,
     reports_start,
 )
-from bevel_tui.kube.client import ApiError
+from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.kube.port_forward import forward_port
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import State
+from bevel_tui.network.stop_rule import State, sees_everybody
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Object, find_condition, find_owner, has_ready_condition, parse_time
+from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
 
 #: the ends of the codes with which a gateway answers for a component that does not run
@@ -71,15 +78,46 @@ class NodeReader:
         except ApiError:
             return 0
 
+    async def ask_ledger(
+        self, witness: LedgerNode, unknown_nodes: Iterable[LedgerNode], all_nodes: Collection[LedgerNode]
+    ) -> dict[LedgerNode, State]:
+        """Those of the unknown nodes in other clusters that work, because the own node `witness` sees all nodes."""
+        asked = [
+            node
+            for node in unknown_nodes
+            if node.role == witness.role and not (node.managed and node.cluster in self.clusters)
+        ]
+        peer_counts = [figures.peers for figures in await self._read_figures(witness)] if asked else []
+        return {node: "working" for node in asked if sees_everybody(peer_counts, node, all_nodes)}
+
     async def count_known_peers(self, peers: Sequence[LedgerNode]) -> dict[tuple[LedgerNode, str], int]:
         """How many other peers each of these knows, by channel. Peers that do not tell are left out."""
-        fact = platform(self.network.platform.type).known_peers_fact
-        counts = {}
-        for peer, results in zip(peers, await gather_all(map(self._ask, peers)), strict=True):
-            for entry in " ".join(result.facts.get(fact, "") for result in results).split():
-                channel, _, count = entry.partition(":")
-                counts[peer, channel] = int(count)
-        return counts
+        all_figures = await gather_all(map(self._read_figures, peers))
+        return {
+            (peer, figures.channel): figures.peers
+            for peer, own_figures in zip(peers, all_figures, strict=True)
+            for figures in own_figures
+            if figures.peers is not None
+        }
+
+    async def _read_figures(self, node: LedgerNode) -> Sequence[LedgerFigures]:
+        """What a node's metrics say: through a forwarded port, or else at its endpoints. Empty if neither answers."""
+        metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
+        if metrics is None:
+            return ()
+        blank = LedgerFigures(node.cluster, node.organization, node.release, asked=time.time())
+        access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
+        if access is not None and isinstance(access.client, KubeClient) and workloads:
+            seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
+            with suppress(ApiError, ProbeError, OSError):
+                async with (
+                    asyncio.timeout(seconds),
+                    forward_port(access.client, node.namespace, pod, metrics.port) as port,
+                ):
+                    target = Target("localhost", port, "127.0.0.1", Dialer(), seconds)
+                    return metrics.read_page((await http(target, None, False, {}, path="/metrics")).text, blank)
+        facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
+        return metrics.read_facts(facts, blank)
 
     def _list_endpoints(self, node: LedgerNode) -> list[Endpoint]:
         """The endpoints that this machine can find by the preset alone. Their certificates are the owner's concern."""
@@ -93,7 +131,6 @@ class NodeReader:
         """Probe a node's endpoints as a stranger, without any credentials."""
         from bevel_tui.reachability.checks import check_cluster
         from bevel_tui.reachability.dns.resolver import Resolver
-        from bevel_tui.reachability.protocols.dialer import Dialer
 
         endpoints = self._list_endpoints(node)
         if not endpoints:

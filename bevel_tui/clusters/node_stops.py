@@ -91,7 +91,7 @@ class NodeStops:
         async for report in self._wait(node, services, stop_rule.find_objection, check_stop):
             yield report
         if paused := stop_rule.list_paused_services(services, node):
-            yield StopReport("pauses", _make_sentence(stop_rule.describe_pause(paused, [node])))
+            yield StopReport("pauses", stop_rule.make_sentence(stop_rule.describe_pause(paused, [node])))
 
     async def wait_for_removal(self, node: LedgerNode, remaining: Sequence[Service]) -> AsyncIterator[StopReport]:
         """Yield reports until a node may leave for good. `remaining` are the services without it. Raises BevelError."""
@@ -120,6 +120,9 @@ class NodeStops:
         deadline, reported_text = loop.time() + PATIENCE, ""
         while True:
             states = await self._reader.read_states(nodes)
+            states |= await self._reader.ask_ledger(
+                node, [other for other in nodes if states.get(other, "unknown") == "unknown"], self._nodes.values()
+            )
             # no wait would reveal more about them
             hidden = [other for other in nodes if other not in states]
             objection = find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
@@ -170,7 +173,3 @@ class NodeStops:
             f"bevel-tui has not stopped {node}: {objection}.",
             remedy=f"{advice}\nThen run the same command again.",
         )
-
-
-def _make_sentence(clause: str) -> str:
-    return f"{clause[0].upper()}{clause[1:]}."

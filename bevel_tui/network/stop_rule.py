@@ -74,6 +74,16 @@ def find_objection_to_removal(
     return None
 
 
+def sees_everybody(peer_counts: Sequence[int | None], node: LedgerNode, nodes: Collection[LedgerNode]) -> bool:
+    """Whether the peers that one node with the role of `node` counts, in each of its channels, must include that node.
+
+    Orderers count each other, as do peers. Validators and members count the nodes of both roles.
+    """
+    roles = {"validator", "member"} if node.role in {"validator", "member"} else {node.role}
+    other_count = sum(other.role in roles for other in nodes) - 1
+    return bool(peer_counts) and all(count is not None and count >= other_count for count in peer_counts)
+
+
 def _is_broken_by(quorum: Quorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
     """Whether the quorum loses a part with the node, and then has too few."""
     return _loses_part(quorum, node, remaining) and not quorum.is_met(remaining)
@@ -99,6 +109,11 @@ def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> 
     names = list(dict.fromkeys(service.name for service in services))
     pause, restart = ("pause" if len(names) > 1 else "pauses"), ("restart" if len(nodes) > 1 else "restarts")
     return f"{join_names(names)} {pause} while {join_names(nodes)} {restart}"
+
+
+def make_sentence(clause: str) -> str:
+    """The clause with a capital letter and a full stop."""
+    return f"{clause[0].upper()}{clause[1:]}."
 
 
 def join_names(names: Sequence[object], conjunction: str = "and") -> str:

@@ -45,6 +45,8 @@ class Action(BaseModel):
     network: str | None = None
     revision: int | None = None
     uid: str | None = None
+    #: why the ledger cannot spare the node now. bevel-tui then does not perform the action
+    objection: str = ""
 
 
 class ActionDone(BaseModel):

@@ -29,7 +29,8 @@ def test_out_and_in_again(tmp_path: Path) -> None:
     assert f"written to {back}" in err
     again, before = load.load(str(back)), canonical(load.load("fabric-two-clusters"))
     assert again.organizations == before.organizations
-    assert again.platform == resolve_defaults(before).platform
+    without_batch = before.model_copy(update={"platform": load.load("fabric-two-clusters").earlier_settings})
+    assert again.platform == resolve_defaults(canonical(without_batch.with_earlier_settings(None))).platform
     _, out, _ = run("import", there)
     assert load.parse(out) == again
 

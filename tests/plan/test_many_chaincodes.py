@@ -14,6 +14,6 @@ def plan_chaincodes(count):
     return api.plan(Network.model_validate(document))
 
 
-def test_every_chaincode_server_counts_as_a_pod():
+def test_every_chaincode_server_counts_as_two_pods():
     without, with_three = api.footprint(plan_chaincodes(0)), api.footprint(plan_chaincodes(3))
-    assert [with_three[cluster].pods - without[cluster].pods for cluster in ("east", "west")] == [3, 3]
+    assert [with_three[cluster].pods - without[cluster].pods for cluster in ("east", "west")] == [6, 6]

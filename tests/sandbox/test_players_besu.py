@@ -36,7 +36,7 @@ async def test_genesis_keys_and_peers(rehearse: Any) -> None:
         found = await run.box.get(context, "ConfigMap", "besu-genesis", NS)
         genesis = json.loads(found["data"]["genesis.json"])
         assert genesis["config"]["chainId"] == 1337
-        assert genesis["config"]["qbft"]["blockperiodseconds"] == 10
+        assert genesis["config"]["qbft"]["blockperiodseconds"] == 2
         addresses = []
         for number in range(1, 5):
             secret = await run.box.get(context, "Secret", f"besu-node-validator-{number}-keys", NS)

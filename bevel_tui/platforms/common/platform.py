@@ -121,8 +121,6 @@ class Platform(PlatformNaming):
     charts' values.yaml. Other charts request nothing."""
     list_services: Callable[[Network, Sequence[LedgerNode]], Iterable[Service]] = lambda network, nodes: ()
     """(network, its releases) -> what the ledger offers, and which nodes that needs. Read it with `network.services`."""
-    known_peers_fact: str = ""
-    """The fact of a check with the number of other peers that a peer knows, as ``channel:number`` for each channel."""
     pod_defaults: PodDefaults | None = None
     """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()

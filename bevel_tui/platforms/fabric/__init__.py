@@ -48,7 +48,6 @@ PLATFORM = Platform(
     "use haproxy, or use none for a single cluster",
     vault_ca=True,
     list_services=_list_services,
-    known_peers_fact="known-peers",
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     settings_not_asked=("channels", "chaincodes"),
     new_settings=lambda network: {"version": read_current("fabric")},

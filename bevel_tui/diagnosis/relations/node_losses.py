@@ -1,0 +1,76 @@
+"""What the ledgers in a snapshot would lose with a Kubernetes node, or with the restart of one of their nodes. Pure."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
+from bevel_tui.network import stop_rule
+from bevel_tui.network.fatal_losses import FatalLoss, Host, list_fatal_losses
+from bevel_tui.records.objects import get_namespace, get_spec, has_ready_condition
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+
+
+class Restart(NamedTuple):
+    """Sentences about a restart: why the rule for stopping a node refuses it, and what pauses. Both may be empty."""
+
+    objection: str = ""
+    pause: str = ""
+
+
+def list_node_losses(snapshot: Snapshot, network: NetworkFacts) -> list[FatalLoss]:
+    """The Kubernetes nodes that the network cannot do without. A cluster's only node is left out, as that is no news."""
+    shape = read_shape(network.document)
+    states = [state for state in list_node_states(snapshot, network) if state.state in {"ready", "unseen"}]
+    losses = list_fatal_losses(
+        shape.services if shape else (), {one.node: _list_hosts(snapshot, one) for one in states}
+    )
+    single_clusters = {cluster.cluster for cluster in snapshot.clusters if len(cluster.of("Node")) == 1}
+    return [loss for loss in losses if loss.host.cluster not in single_clusters]
+
+
+def _list_hosts(snapshot: Snapshot, state: NodeState) -> set[Host]:
+    cluster = snapshot.cluster(state.cluster)
+    if cluster is None or not state.workloads:
+        return set()
+    hosts = set()
+    for pod in cluster.of("Pod"):
+        if get_namespace(pod) == state.node.namespace and has_ready_condition(pod) and get_spec(pod).get("nodeName"):
+            kind, name = workload_of(cluster, pod, "Pod")
+            if f"{kind}/{state.node.namespace}/{name}" == state.workloads[0]:
+                hosts.add(Host(state.cluster, get_spec(pod)["nodeName"]))
+    return hosts
+
+
+def judge_restart(
+    snapshot: Snapshot, cluster: str, namespace: str | None, *, pod: str = "", release: str = ""
+) -> Restart:
+    """Apply the rule for stopping a node to a pod or a release. Empty if it is no working node of a ledger."""
+    for network in snapshot.networks:
+        shape, states = read_shape(network.document), list_node_states(snapshot, network)
+        for state in states:
+            is_meant = (state.cluster, state.node.namespace) == (cluster, namespace) and (
+                state.pod == pod if pod else state.node.release == release
+            )
+            if shape is None or not is_meant or state.state != "ready" or not stop_rule.is_stoppable(state.node):
+                continue
+            counted = {other.node: _count_as(other, states) for other in states}
+            if objection := stop_rule.find_objection(shape.services, state.node, counted):
+                return Restart(objection=f"bevel-tui will not restart {state.node} now: {objection}.")
+            paused = stop_rule.list_paused_services(shape.services, state.node)
+            return Restart(
+                pause=stop_rule.make_sentence(stop_rule.describe_pause(paused, [state.node])) if paused else ""
+            )
+    return Restart()
+
+
+def _count_as(state: NodeState, states: list[NodeState]) -> stop_rule.State:
+    if state.state != "unseen":
+        return "working" if state.state == "ready" else "down"
+    nodes = [other.node for other in states]
+    for witness in states:
+        peer_counts = [figures.peers for figures in witness.figures]
+        if witness.node.role == state.node.role and stop_rule.sees_everybody(peer_counts, state.node, nodes):
+            return "working"
+    return "unknown"
