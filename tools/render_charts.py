@@ -60,7 +60,7 @@ def render_releases(steps: Sequence[ReleaseStep]) -> list[tuple[str, rendering.O
         return list(pool.map(render, steps, asyncio.run(prepare_all(Path(folder)))))
 
 
-def check_charts(*, may_write: bool) -> list[str]:
+def check_charts(*, may_write: bool, demands_revisions: bool) -> list[str]:
     """Return the faults. The lock is written only if there are none."""
     from tests.contract import chart_checks, chart_lock, chart_variants
 
@@ -82,7 +82,8 @@ def check_charts(*, may_write: bool) -> list[str]:
         for step, objects in zip(steps, rendered, strict=True):
             faults += (f"{preset}: {step.id}: {one}" for one in chart_checks.compare_with_placeholder(step, objects))
     locked = chart_lock.read_lock()["charts"]
-    faults += chart_lock.demand_revisions(list(releases.values()), digests, locked)
+    if demands_revisions:
+        faults += chart_lock.demand_revisions(list(releases.values()), digests, locked)
     print(f"Rendered {len(digests)} distinct charts.")
     if may_write and not faults:
         chart_lock.write_lock(digests)
@@ -131,6 +132,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--since", metavar="COMMIT", help="print how the manifests differ from this commit")
     parser.add_argument("--check", action="store_true", help="write nothing")
+    parser.add_argument("--same-revisions", action="store_true", help="a changed patch affects no released network")
     parser.add_argument("--write-manifests", type=Path, metavar="FOLDER", help="only write the presets' manifests")
     options = parser.parse_args()
     if not os.environ.get("BEVEL_CHARTS") and not ChartLocator().bevel.is_cached():
@@ -142,7 +144,7 @@ def main() -> int:
             return 0
         if options.since:
             print_difference(options.since)
-        faults = check_charts(may_write=not options.check)
+        faults = check_charts(may_write=not options.check, demands_revisions=not options.same_revisions)
     except BevelError as error:
         faults = [" ".join((error.message, *error.details))]
     except subprocess.CalledProcessError as error:

@@ -68,15 +68,19 @@ def list_changed_sources() -> list[str]:
 
 
 def demand_revisions(steps: list[ReleaseStep], digests: dict[str, str], locked: dict[str, str]) -> Iterator[str]:
-    """Yield a fault for each chart whose content differs from the lock although its patches have the same revisions."""
+    """Yield a fault if a chart's content differs from the lock although its patches have the same revisions."""
     compared = [(step, locked[key] == digests[key]) for step in steps if (key := name_chart(step)) in locked]
-    for chart in dict.fromkeys(step.chart for step, is_same in compared if not is_same):
-        suspects = {name for step, is_same in compared if step.chart == chart and not is_same for name in step.patches}
-        suspects -= {name for step, is_same in compared if step.chart == chart and is_same for name in step.patches}
-        yield (
-            f"{chart} has changed, but running networks would not be told. Give the patch that you changed a new revision "
-            f"and a reason. It is one of: {', '.join(sorted(suspects))}"
-        )
+    changed_steps = [step for step, is_same in compared if not is_same]
+    if not changed_steps:
+        return
+    patch_sets = [set(step.patches) for step in changed_steps]
+    harmless = {name for step, is_same in compared if is_same for name in step.patches}
+    suspects = set.intersection(*patch_sets) - harmless or set.union(*patch_sets)
+    yield (
+        f"{len(changed_steps)} patched charts have changed, but running networks would not be told. Give the changed patch a new "
+        "revision and a reason. If no released network renders differently, as with a template for new values, add "
+        f"--same-revisions. Possible causes: {', '.join(sorted(suspects))}"
+    )
 
 
 def _list_imported_texts(path: Path) -> Iterator[str]:
