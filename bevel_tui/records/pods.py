@@ -16,6 +16,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from bevel_tui.records.fields import Model, Name, Text
 from bevel_tui.records.quantities import number, quantity
+from bevel_tui.records.variables import Variables
 
 Size = Literal["production", "small"]
 
@@ -181,6 +182,11 @@ RESOURCE_FIELDS = {"main": "resources", "database": "database_resources", "sidec
 class RoleSettings(PodSettings):
     """Settings for the pods of one role."""
 
+    env: Variables = Field(
+        {},
+        description="Environment variables of the role's main container, as texts or secret references. A change "
+        "restarts its pods, one node at a time. Variables that bevel-tui relies on are refused.",
+    )
     values: dict[str, Any] = Field(
         {},
         description="Values for the role's Helm chart, as the last resort. Values that bevel-tui relies on are refused.",
@@ -255,7 +261,7 @@ def combine_settings(*places: PodSettings | None) -> RoleSettings:
         if place is None or not place.model_fields_set:
             continue
         tree = merge_trees(
-            tree, place.model_dump(mode="json", include=set(RoleSettings.model_fields), exclude_defaults=True)
+            tree, place.model_dump(mode="json", include=set(RoleSettings.model_fields) - {"env"}, exclude_defaults=True)
         )
         resources = {field: merge_resources(weaker, getattr(place, field)) for field, weaker in resources.items()}
     return RoleSettings.model_validate({**tree, **resources})

@@ -239,6 +239,7 @@ BESU_CASES = [
     *list_pod_cases("pods.roles.validator", "role", "222m"),
     Case("pods.roles.transaction-manager.database_resources.limits.memory", "2345Mi", Seen("Pod", "2345Mi"), given=TESSERA),
     Case("pods.roles.transaction-manager.database_volume", "33Gi", Seen("StatefulSet", "33Gi"), given=TESSERA),
+    Case("pods.roles.validator.env", {"BESU_RPC_MAX_LOGS_RANGE": "10000"}, Seen("Pod", "BESU_RPC_MAX_LOGS_RANGE")),
     Case("pods.roles.member.values", {"node": {"besu": {"http": {"maxActiveConnections": 4321}}}}, Seen("Release", "4321")),
 ]  # fmt: skip
 
@@ -331,6 +332,8 @@ FABRIC_CASES = [
     *list_pod_cases("pods.roles.peer", "role", "222m"),
     Case("pods.roles.peer.database_resources.requests.cpu", "333m", Seen("Pod", "333m")),
     Case("pods.roles.peer.database_volume", "33Gi", Seen("StatefulSet", "33Gi"), apart=True),
+    Case("pods.roles.peer.env", {"CORE_CHAINCODE_EXECUTETIMEOUT": "90s"}, Seen("Pod", "EXECUTETIMEOUT")),
+    Case(f"{CODE}.env", {"ASSETS_MODE": "fast"}, Seen("Pod", "ASSETS_MODE")),
     Case("pods.roles.peer.values", {"peer": {"logLevel": "debug"}}, Seen("Release", '"debug"')),
 ]  # fmt: skip
 

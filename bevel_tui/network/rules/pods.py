@@ -64,6 +64,8 @@ def check_values(network: Network) -> Iterator[Problem]:
     """Chart values must not change what bevel-tui relies on."""
     for path, pods in _list_pods(network):
         for role, settings in pods.roles.items():
+            if settings.env and role == "job":
+                yield error("values-refused", (*path, "roles", role, "env"), "`env` is only for pods that keep running")
             values_path = (*path, "roles", role, "values")
             if settings.values and role in ("job", "transaction-manager"):
                 message = f"the role {role} has no chart of its own; use the values of the node's role"
