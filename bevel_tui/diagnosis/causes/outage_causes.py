@@ -57,7 +57,7 @@ def _is_symptom(finding: Finding) -> bool:
 
 
 def _find_root(findings: Mapping[str, Finding], finding: Finding) -> Finding:
-    while finding.caused_by in findings:
+    while finding.caused_by is not None and finding.caused_by in findings:
         finding = findings[finding.caused_by]
     return finding
 

@@ -206,7 +206,8 @@ class _Judge:
             if list_missed(own, [report.source for report in reports if report not in own]):
                 reachable = {node for node in reachable if node.organization == organization}
             is_possible = is_possible or service.quorum.is_met(reachable)
-            if own and service.quorum.is_met(reachable & self._list_sure(own, reports, list(peers))):
+            sure = self._list_sure(own, reports, [peer for peer in peers if peer in self._list_reachable(cluster)])
+            if own and service.quorum.is_met(reachable & sure):
                 doubt = self._find_doubt(service, cluster, count_seen(own) >= len(peers))
                 if not doubt:
                     return Verdict("yes")

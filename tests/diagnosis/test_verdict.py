@@ -1,0 +1,170 @@
+"""Whether a ledger takes transactions, for states of its pods and numbers that real nodes reported."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from functools import cache
+
+import pytest
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.diagnosis.rules.verdict import judge_ledger, judge_links
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.save import dump
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
+from bevel_tui.watch.planned_objects import build_network_facts
+from tests.platforms.networks import document
+
+NOW = 1_800_000_000.0
+LONG_AGO, JUST_NOW = "2020-01-01T00:00:00Z", "2027-01-15T07:59:50Z"
+CHAINCODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}
+
+
+@cache
+def describe(ledger, *members):
+    """`members` are (name, cluster, voters, other nodes)."""
+    roles = ("orderers", "peers") if ledger == "fabric" else ("validators", "members")
+    organizations = [
+        {"name": name, "cluster": cluster, ledger: dict(zip(roles, counts, strict=True))}
+        for name, cluster, *counts in members
+    ]
+    settings = {"type": ledger, **({"chaincodes": [CHAINCODE]} if ledger == "fabric" else {})}
+    tree = document(settings, "haproxy" if ledger == "fabric" else "ambassador", organizations)
+    names = dict.fromkeys(member[1] for member in members)
+    tree["clusters"] = [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in names]
+    network = parse_stored(json.dumps(tree), source="test")
+    return build_network_facts(network, dump(network))
+
+
+def take(network, pages, *, since=LONG_AGO, lost=(), hidden=()):
+    """`pages` returns a node's metrics. The releases in `lost` are on a lost Kubernetes node; `hidden` clusters are not read."""
+    shape = read_shape(network.document)
+    clusters, figures = [], []
+    for name in sorted(network.clusters.keys() - set(hidden)):
+        pods = [
+            {
+                "kind": "Pod",
+                "metadata": {"name": f"{key[2]}-0", "namespace": key[1], "ownerReferences": [{"kind": key[0], "name": key[2], "controller": True}]},
+                "spec": {"nodeName": "n2" if f"{step.organization}/{step.release}" in lost else "n1", "containers": []},
+                "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": since}]},
+            }
+            for step in network.steps
+            for key in (key.split("/") for key in step.renders)
+            if step.cluster == name and key[0] in {"StatefulSet", "Deployment"}
+        ]  # fmt: skip
+        silent = {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown", "lastTransitionTime": LONG_AGO}
+        has_lost = any(pod["spec"]["nodeName"] == "n2" for pod in pods)
+        hosts = [{"kind": "Node", "metadata": {"name": "n2"}, "status": {"conditions": [silent]}}] * has_lost
+        objects = {"Pod": tuple(pods), "Node": tuple(hosts), "StatefulSet": (), "Deployment": ()}
+        for metadata in (pod["metadata"] for pod in pods):
+            (owner,) = metadata["ownerReferences"]
+            objects[owner["kind"]] += (
+                {"kind": owner["kind"], "metadata": {"name": owner["name"], "namespace": metadata["namespace"]}},
+            )
+        clusters.append(ClusterSnapshot(name, NOW, objects))
+    for node in shape.nodes if shape.metrics else ():
+        if node.cluster not in hidden:
+            named = LedgerFigures(node.cluster, node.organization, node.release, network=network.name, asked=NOW)
+            figures += shape.metrics.read_page(pages(node), named)
+    return Snapshot(NOW, tuple(clusters), (network,), ledgers=tuple(figures))
+
+
+def fabric_pages(known, active):
+    """The known peers and the active consenters by cluster. orderer1 leads if it has any."""
+
+    def write(node):
+        numbers = {"ledger_blockchain_height": 9}
+        if node.role == "peer":
+            numbers["gossip_membership_total_peers_known"] = known[node.cluster]
+        elif node.role == "orderer":
+            count = active[node.cluster]
+            raft = {
+                "is_leader": int(node.release == "orderer1" and count > 0),
+                "active_nodes": count,
+                "cluster_size": 5,
+            }
+            numbers |= {f"consensus_etcdraft_{name}": number for name, number in raft.items()}
+        else:
+            return ""
+        return "".join(f'{name}{{channel="allchannel"}} {number}\n' for name, number in numbers.items())
+
+    return write
+
+
+def besu_pages(peers, ages):
+    return lambda node: (
+        f"ethereum_blockchain_height 23.0\nethereum_peer_count {peers[node.cluster]}.0\n"
+        f"besu_blockchain_chain_head_timestamp {(NOW - ages[node.cluster]) / 1e9:.9f}E9\n"
+    )
+
+
+def judge(snapshot):
+    verdict = judge_ledger(snapshot, snapshot.networks[0])
+    return verdict.answer, sorted("-".join(sorted(link)) for link in verdict.broken_links)
+
+
+def each(east, west=0, north=0):
+    return {"east": east, "west": west, "north": north}
+
+
+TWO = ("fabric", ("maker", "east", 3, 2), ("carrier", "west", 0, 1))
+THREE = ("fabric", ("maker", "east", 3, 1), ("carrier", "west", 0, 1), ("store", "north", 0, 1))
+SPREAD = ("fabric", ("maker", "east", 1, 1), ("carrier", "west", 1, 0), ("store", "north", 1, 0))
+ORDERERS_APART = ("fabric", ("maker", "east", 3, 0), ("carrier", "west", 0, 1))
+ONE_CLUSTER = ("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
+BESU = ("besu", ("bank", "east", 2, 1), ("fund", "west", 2, 1))
+CUT = fabric_pages(each(1, 0), each(3))
+
+CASES = {
+    "healthy": (TWO, fabric_pages(each(2, 2), each(3)), {}, "yes", []),
+    "partition": (TWO, CUT, {}, "no", ["east-west"]),
+    "peers that have just started": (TWO, CUT, {"since": JUST_NOW}, "unknown", []),
+    "no metrics": (TWO, lambda node: "", {}, "unknown", []),
+    "no leader": (TWO, fabric_pages(each(2, 2), each(0)), {}, "no", []),
+    "one of two peers is lost": (TWO, fabric_pages(each(1, 1), each(3)), {"lost": ["maker/peer1"]}, "yes", []),
+    "the only peer of a cluster is lost": (TWO, CUT, {"lost": ["carrier/peer0"]}, "no", []),
+    "a member cannot see the orderers": (TWO, fabric_pages(each(2, 2), each(3)), {"hidden": ["east"]}, "unknown", []),
+    "a member is cut off": (TWO, CUT, {"hidden": ["east"]}, "no", ["east-west"]),
+    "a majority remains": (THREE, fabric_pages(each(1, 1, 0), each(3)), {}, "yes", ["east-north", "north-west"]),
+    "the majority lacks the orderers": (THREE, fabric_pages(each(0, 1, 1), each(3)), {}, "no", ["east-north", "east-west"]),
+    "one orderer is cut off": (SPREAD, fabric_pages(each(0), each(2, 2, 0)), {}, "yes", ["east-north", "north-west"]),
+    "no metric shows the way to the orderers": (ORDERERS_APART, fabric_pages(each(0), each(3)), {}, "unknown", []),
+    "one cluster": (ONE_CLUSTER, fabric_pages(each(1), each(3)), {}, "yes", []),
+    "two namespaces are separated": (ONE_CLUSTER, fabric_pages(each(0), each(3)), {}, "no", []),
+    "healthy Besu": (BESU, besu_pages(each(5, 5), each(3, 3)), {}, "yes", []),
+    "Besu with few peers and fresh blocks": (BESU, besu_pages(each(2, 2), each(3, 3)), {}, "yes", []),
+    "Besu in a partition": (BESU, besu_pages(each(2, 2), each(35, 35)), {}, "no", ["east-west"]),
+    "Besu without blocks": (BESU, besu_pages(each(5, 5), each(300, 300)), {}, "no", []),
+    "GoQuorum with a quorum": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1"]}, "yes", []),
+    "GoQuorum without": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1", "bank/validator-2"]}, "no", []),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_the_verdict_follows_from_pods_and_metrics(name):
+    network, pages, options, *expected = CASES[name]
+    assert list(judge(take(describe(*network), pages, **options))) == expected
+
+
+def test_a_lost_node_names_the_outage_and_the_chaincode():
+    diagnosis = diagnose(take(describe(*TWO), fabric_pages(each(2, 2), each(3)), lost=["carrier/cc-assets"]))
+    (outage,) = (finding for finding in diagnosis.findings if finding.code == "LEDGER-OUTAGE")
+    assert [finding.code for finding in diagnosis.chain(outage)] == ["LEDGER-OUTAGE", "NODE-NOTREADY"]
+    assert "chaincode assets" in outage.cause
+
+
+def test_links_show_what_the_nodes_see():
+    both = [("east", "west"), ("west", "east")]
+    assert judge_links(take(describe(*TWO), CUT)) == dict.fromkeys(both, "failed")
+    assert judge_links(take(describe(*TWO), fabric_pages(each(2, 2), each(3)))) == dict.fromkeys(both, "ok")
+    assert judge_links(take(describe(*TWO), lambda node: "")) == {}
+
+
+def test_a_running_deployment_is_no_outage():
+    snapshot = take(describe(*TWO), CUT)
+    east, west = snapshot.clusters
+    lease = {"metadata": {"name": "bevel-tui-net"}, "spec": {"holderIdentity": "a", "renewTime": JUST_NOW}}
+    east = replace(east, objects={**east.objects, "Lease": (lease,)})
+    assert judge(replace(snapshot, clusters=(east, west))) == ("unknown", [])
