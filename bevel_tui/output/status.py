@@ -51,8 +51,6 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: object = (
         paper.line(
             f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"
         )
-    elif any(line.facts.get("answer") == "unknown" for line in works):
-        paper.line("No problem found in what could be examined.")
     else:
         paper.line("No problem found.")
 

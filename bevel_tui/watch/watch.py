@@ -186,6 +186,7 @@ class Watching:
         for network in snapshot.networks:
             if at_work(snapshot, network.name):
                 self.checks.at_work(network.name)
+                self.metrics.pop(network.name, None)  # they would be outdated when the run ends
             elif is_stopped(snapshot, network):  # perhaps since its last checks
                 self.checks.forget(network.name)
                 self.ledgers = {
@@ -445,13 +446,19 @@ def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tupl
     by_node = {(one.network, one.organization, one.node, one.channel): one for one in snapshot.ledgers}
     with_metrics = replace(snapshot, ledgers=(*metrics, *snapshot.ledgers))
     for network in snapshot.networks:
-        is_changing = at_work(snapshot, network.name)
-        for figures in chain(*(state.figures for state in list_node_states(with_metrics, network))):
-            key = (network.name, figures.organization, figures.node, figures.channel)
-            checked = by_node.get(key, figures)
-            # the first node of a deployment has no peers, and is far ahead of those that join
-            if figures.channel or not is_changing:
-                by_node[key] = replace(figures, genesis=checked.genesis, since=checked.since)
+        for state in list_node_states(with_metrics, network):
+            for figures in state.figures:
+                key = (network.name, figures.organization, figures.node, figures.channel)
+                checked = by_node.get(key, figures)
+                heights = [height for height in (figures.height, checked.height) if height is not None]
+                is_searching = figures.peers == 0 and figures.asked < state.settled  # no problem yet
+                by_node[key] = replace(
+                    figures,
+                    height=max(heights, default=None),
+                    peers=None if is_searching else figures.peers,
+                    genesis=checked.genesis,
+                    since=checked.since,
+                )
     return tuple(by_node.values())
 
 

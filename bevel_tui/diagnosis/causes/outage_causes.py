@@ -32,10 +32,10 @@ def link_outages(needs: Needs, findings: Mapping[str, Finding], outages: Iterabl
         network = next(network for network in needs.snapshot.networks if network.name == outage.name)
         own = [finding for finding in linked.values() if _belongs_to(network, finding)]
         symptoms = [finding for finding in own if _is_symptom(finding)]
+        causes = _list_obstacles(needs, network, own)
         if outage.code == OUTAGE:
-            causes = _list_blamed(needs, linked, outage) + [one for one in symptoms if one.severity == "error"]
-        else:
-            causes = _list_obstacles(needs, network, own)
+            errors = [symptom for symptom in symptoms if symptom.severity == "error"]
+            causes = _list_blamed(needs, linked, outage) + errors + causes
         roots = [_find_root(linked, cause) for cause in causes]
         root = next((root for root in roots if outage.code == OUTAGE or not _is_symptom(root)), None)
         effect = find_effect(outage.command) if outage.command else None
@@ -77,9 +77,9 @@ def _list_blamed(needs: Needs, findings: Mapping[str, Finding], outage: Finding)
 
 
 def _list_obstacles(needs: Needs, network: NetworkFacts, findings: Iterable[Finding]) -> list[Finding]:
-    """The errors on the way to the nodes of separated clusters."""
+    """The errors on the way to the nodes, in the separated clusters if there are any."""
     verdict = judge_ledger(needs.snapshot, network)
-    clusters = {cluster for link in verdict.broken_links for cluster in link}
+    clusters = {cluster for link in verdict.broken_links for cluster in link} or set(network.clusters)
     releases = {(state.node.organization, state.node.release) for state in verdict.nodes}
     hosts = {e.host for e in network.endpoints if (e.organization, e.release) in releases}
     lost = {cluster.cluster for cluster in needs.snapshot.clusters if cluster.access.state == "unreachable"}
