@@ -41,7 +41,7 @@ class Job:
     """A pod's folders, with the tools that the script calls."""
 
     def __init__(self, folder: Path) -> None:
-        self.folder = folder
+        self.folder, self.recorded = folder, RECORDED
         for name in ("bin", "work", "definition", "handed", "certificate"):
             (folder / name).mkdir()
         for name, text in (("configtxlator", TRANSLATOR), ("peer", PEER)):
@@ -51,15 +51,23 @@ class Job:
         (folder / "certificate" / "servercrt").write_text("-----BEGIN CERTIFICATE-----\n")
 
     def run(
-        self, member: str, *, makes: bool, submits: bool, joins: bool, orderer: str = "", batch: str = ""
+        self,
+        member: str,
+        *,
+        makes: bool,
+        submits: bool,
+        joins: bool,
+        orderer: str = "",
+        batch: str = "",
+        leaver: str = "",
     ) -> subprocess.CompletedProcess[str]:
-        subject = "batch" if batch else "orderer" if orderer else "member"
+        subject = "batch" if batch else "orderer" if orderer else "group" if leaver else "member"
         text = make_script(makes=makes, submits=submits, joins=joins, subject=subject)
         for name in ("work", "definition", "handed", "certificate"):
             text = re.sub(rf"(?<![\w.]){re.escape('/' + name)}\b", str(self.folder / name), text)
         environment = {
             "PATH": f"{self.folder / 'bin'}:{os.environ['PATH']}",
-            "RECORDED": str(RECORDED),
+            "RECORDED": str(self.recorded),
             "CALLS": str(self.folder / "calls"),
             "CHANNEL_NAME": "allchannel",
             "ORDERER_URL": "orderer1.supplychain-net:7050",
@@ -73,6 +81,7 @@ class Job:
             "ORDERER_HOST": orderer,
             "ORDERER_PORT": "7050",
             "BATCH": batch,
+            "ORDERER_NAME": leaver,
         }
         return subprocess.run(["sh", "-c", text], env=environment, capture_output=True, text=True, check=False)
 
@@ -269,3 +278,53 @@ def test_only_the_stated_batch_settings_are_signed(job: Job, values: dict[str, A
     batch = json.dumps({"BatchTimeout": {"value": {"timeout": "1s"}}, "BatchSize": {"value": {}}})
     done = job.run("supplychainMSP", makes=False, submits=False, joins=False, batch=batch)
     assert job.calls == ["fetch", *["signconfigtx"] * is_signed], done.stdout + done.stderr
+
+
+def record_departure(job: Job, count: int) -> None:
+    """Give carrier `count` consenters, and record the removal of the last one in the form of ``configtxlator compute_update``."""
+    block = json.loads((RECORDED / "block.json").read_text())
+    config = block["data"]["data"][0]["payload"]["data"]["config"]["channel_group"]
+    orderer, hosts = config["groups"]["Orderer"], [f"orderer-carrier-{n + 1}.carrier-net" for n in range(count)]
+    orderer["groups"]["carrierMSP"] = {"values": {"Endpoints": {"value": {"addresses": [f"{h}:7050" for h in hosts]}}}}
+    consenters = orderer["values"]["ConsensusType"]["value"]["metadata"]["consenters"]
+    consenters += [{"host": host, "port": 7050} for host in hosts]
+    job.recorded = job.folder
+    (job.folder / "block.json").write_text(json.dumps(block))
+    consenters.pop()
+    empty = {"groups": {}, "policies": {}, "values": {}}
+    group = {**empty, "values": {"ConsensusType": orderer["values"]["ConsensusType"]}, "version": orderer["version"]}
+    if count == 1:
+        group = {
+            "groups": {"supplychainMSP": empty},
+            "mod_policy": "Admins",
+            "policies": {name: {"policy": None} for name in orderer["policies"]},
+            "values": {name: {"value": None} for name in orderer["values"]} | group["values"],
+            "version": str(int(orderer["version"]) + 1),
+        }
+    write_set = {**empty, "groups": {"Orderer": group}, "version": config["version"]}
+    (job.folder / "leave.json").write_text(json.dumps({"channel_id": "allchannel", "write_set": write_set}))
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_an_organization_leaves_with_its_last_consenter(job: Job, count: int) -> None:
+    record_departure(job, count)
+    done = job.run("carrierMSP", makes=True, submits=False, joins=False, leaver=f"orderer-carrier-{count}")
+    assert done.returncode == 0, done.stdout + done.stderr
+    wanted = json.loads((job.folder / "work" / "wanted.json").read_text())["channel_group"]["groups"]["Orderer"]
+    assert ("carrierMSP" in wanted["groups"]) == (count == 2)
+    assert len(wanted["values"]["ConsensusType"]["value"]["metadata"]["consenters"]) == count
+
+
+@pytest.mark.parametrize("change", [another_consenter, a_consenter_less, other_options, the_batch_size, members_too])
+def test_a_departure_that_changes_more_is_not_signed(job: Job, change: Callable[[dict[str, Any]], object]) -> None:
+    record_departure(job, 1)
+    job.run("carrierMSP", makes=True, submits=False, joins=False, leaver="orderer-carrier-1")
+    job.hand(change)
+    done = job.run("carrierMSP", makes=False, submits=True, joins=False, leaver="orderer-carrier-1")
+    assert (done.returncode, "update" in job.calls) == (1, False)
+
+
+def test_a_former_member_does_not_read_the_channel(job: Job) -> None:
+    (job.folder / "handed" / "update_base64").write_text("none\n")
+    done = job.run("supplychainMSP", makes=False, submits=True, joins=False)
+    assert (done.returncode, (job.folder / "calls").exists()) == (0, False)
