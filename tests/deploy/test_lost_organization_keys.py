@@ -111,7 +111,10 @@ async def test_organizations_that_others_need_are_missing_without_records(
             clusters[step.cluster].put(
                 {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": "helm.sh/release.v1"}
             )
-    access = {name: SimpleNamespace(client=cluster, context=cluster.context) for name, cluster in clusters.items()}
+    access = {
+        name: SimpleNamespace(client=cluster, context=cluster.context, kubeconfig=None)
+        for name, cluster in clusters.items()
+    }
     history = SimpleNamespace(config_maps={})
     options = SimpleNamespace(allow_destructive=())
     run = SimpleNamespace(network=wanted, plan=plan, clusters=access, history=history, options=options)

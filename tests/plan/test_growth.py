@@ -55,7 +55,10 @@ def network(document: dict[str, Any]) -> Network:
 
 
 def found(case: dict[str, Any]) -> dict[str, Any]:
-    return {**yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text()), "defaults": case.get("defaults", 2024)}
+    document = yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text())
+    for channel in document["platform"].get("channels", ()):
+        channel.pop("batch", None)  # cases replace whole channels
+    return {**document, "defaults": case.get("defaults", 2024)}
 
 
 def outcome(case: dict[str, Any]) -> dict[str, Any]:

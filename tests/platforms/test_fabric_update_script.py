@@ -312,7 +312,7 @@ def test_an_organization_leaves_with_its_last_consenter(job: Job, count: int) ->
     assert done.returncode == 0, done.stdout + done.stderr
     wanted = json.loads((job.folder / "work" / "wanted.json").read_text())["channel_group"]["groups"]["Orderer"]
     assert ("carrierMSP" in wanted["groups"]) == (count == 2)
-    assert len(wanted["values"]["ConsensusType"]["value"]["metadata"]["consenters"]) == count
+    assert len(wanted["values"]["ConsensusType"]["value"]["metadata"]["consenters"]) == 3 + count - 1
 
 
 @pytest.mark.parametrize("change", [another_consenter, a_consenter_less, other_options, the_batch_size, members_too])

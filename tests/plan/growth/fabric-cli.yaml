@@ -7,4 +7,5 @@ change:
 expect:
   change:
     west/carrier-net/peer1:
+    - global.containerChanges.cli
     - peer.cliEnabled
