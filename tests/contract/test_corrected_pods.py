@@ -70,6 +70,12 @@ def test_sidecars_mount_only_the_keys_they_need(objects):
     assert [list_paths(one, "besu-keys") for one in find_containers(objects, "peer-filter")] == [["/keys/nodekey"]]
 
 
+def test_no_container_mounts_a_path_twice(objects):
+    for container in find_containers(objects):
+        paths = [mount["mountPath"] for mount in container.get("volumeMounts") or ()]
+        assert len(paths) == len(set(paths)), container["name"]
+
+
 def test_no_fabric_program_logs_at_level_debug(objects):
     settings = [obj.get("data") or {} for obj in objects if obj["kind"] == "ConfigMap"]
     settings += [

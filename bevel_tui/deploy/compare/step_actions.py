@@ -221,9 +221,13 @@ async def _decide_release(
     )
     if compared.defect and not ctx.options.corrections:  # the preset is unchanged, so the pods must stay if they can
         return replace(decision, located=compared.located, uncorrected=compared.uncorrected)
+    if (
+        situation == "different" and compared.digest == records[-1].digest
+    ):  # its pods change, although the digest does not
+        decision = replace(decision, digest=None)
     if decision.changes and decision.corrections:
         names = ", ".join(correction.name for correction in decision.corrections)
-        return replace(decision, cause=f"{cause}; its pods may restart for these corrections: {names}")
+        return replace(decision, digest=None, cause=f"{cause}; its pods may restart for these corrections: {names}")
     return decision
 
 

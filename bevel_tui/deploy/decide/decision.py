@@ -19,7 +19,8 @@ Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "rep
 class Decision:
     """Decision for one step. `repair`, `records`, `located` and `digest` are for releases.
 
-    `ready` means that the step need not wait either.
+    `ready` means that the step need not wait either. `digest` is that of the installed release if its pods stay as
+    they are.
     """
 
     action: Action

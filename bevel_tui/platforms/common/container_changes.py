@@ -181,7 +181,7 @@ def change_manifest(manifest: Object, values: Mapping[str, Any]) -> Object:
     for list_name in ("initContainers", "containers"):
         kept_containers = []
         for container in pod.get(list_name) or ():
-            keys = (_TAG.sub("", container["image"]), container["name"])
+            keys = dict.fromkeys((_TAG.sub("", container["image"]), container["name"]))  # they can be equal
             own_changes = [copy.deepcopy(changes[key]) for key in keys if key in changes]
             if any(change.get("isRemoved") for change in own_changes):
                 continue

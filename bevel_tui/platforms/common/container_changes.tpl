@@ -17,7 +17,7 @@ change_manifest in container_changes.py must give the same result.
     {{- range $listName := list "initContainers" "containers" }}
       {{- $keptContainers := list }}
       {{- range $container := get $pod $listName | default list }}
-        {{- $ownChanges := list (get $changes (regexReplaceAll ":[^/]*$" $container.image "")) (get $changes $container.name) | compact }}
+        {{- $ownChanges := list (get $changes (regexReplaceAll ":[^/]*$" $container.image "")) (get $changes $container.name) | compact | uniq }}
         {{- $isRemoved := false }}
         {{- range $ownChanges }}{{ $isRemoved = or $isRemoved .isRemoved }}{{ end }}
         {{- if not $isRemoved }}
