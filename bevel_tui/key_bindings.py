@@ -21,7 +21,7 @@ DEFAULTS: dict[str, str] = {
     "dashboard.act": "a", "dashboard.adopt": "n", "dashboard.checks": "r", "dashboard.connect": "c",
     "dashboard.events": "d,e", "dashboard.filter": "f", "dashboard.findings": "1", "dashboard.ledger": "b",
     "dashboard.logs": "l", "dashboard.manage": "m", "dashboard.matrix": "3", "dashboard.object": "o",
-    "dashboard.places": "5", "dashboard.previous": "p", "dashboard.prompt": "A", "dashboard.root": "u",
+    "dashboard.nodes": "6", "dashboard.places": "5", "dashboard.previous": "p", "dashboard.prompt": "A", "dashboard.root": "u",
     "dashboard.shell": "exclamation_mark", "dashboard.tab-checks": "2", "dashboard.test": "t",
     "dashboard.timeline": "4", "dashboard.yaml": "y",
     "demo.next": "ctrl+n",

@@ -107,7 +107,7 @@ _call = options.options(
     "--address",
     default="",
     metavar="ADDRESS",
-    help="Deploy nothing. Only record the name and ABI of the contract at this address.",
+    help="Deploy nothing. Only record the name and ABI of the contract at this address. An interface's ABI is enough.",
 )
 @options.charts
 @options.timeout
@@ -257,6 +257,11 @@ def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]
         )
         return
     wanted = contracts.add_contract(network, source) or network
+    if not (given["yes"] or source.arguments):
+        effects = asyncio.run(api.preview(wanted, _make_run_options(given))).effects
+        if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
+            remedy = f"{repeated}. To make the call, repeat its arguments or add --yes."
+            confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
     with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
         deployed = contracts.add_contract(deployed, source) or deployed
     if not given["yes"] and sys.stdin.isatty() and sys.stderr.isatty() and has_edits(wanted, deployed):

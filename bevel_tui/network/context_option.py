@@ -60,6 +60,7 @@ def use_access_of(preset: Network, deployed: Network) -> Network:
 
 def has_edits(preset: Network, deployed: Network) -> bool:
     """Whether a preset has changes that are not deployed. What it omits stays as it is, and is no change."""
+    deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
     return wanted.model_dump() != use_access_of(preset, deployed).model_dump()
 

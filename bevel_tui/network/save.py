@@ -1,26 +1,23 @@
 """Write a Network as the text of a preset: in a stable order, without defaults, with a comment in the first line.
 
 Reading the text gives the same Network, because strings that YAML 1.1 or 1.2 would read differently are quoted.
-`dump_with_comments` adds the schema's descriptions as comments, which the reader ignores.
 """
 
 from __future__ import annotations
 
-import textwrap
 from typing import Any
 
 import yaml
 
-from bevel_tui.network import schema
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import BEVEL_DEFAULTS
-from bevel_tui.records.preset_problem import YamlPath
-from bevel_tui.records.strict_yaml_parser import read, scalar
+from bevel_tui.records.strict_yaml_parser import scalar
 
 #: first line without a schema; a name of a file that does not exist would be an error in editors
 HEADER = "# A network for bevel-tui. To validate this file in your editor, run: bevel-tui schema > preset.schema.json"
+_ADVICE = "# Omitted fields have their defaults. After a change, see its effects: bevel-tui plan FILE --diff"
 
 
 class _Dumper(yaml.SafeDumper):
@@ -78,47 +75,7 @@ def _list_fields(network: Network) -> list[str]:
     return [field.alias or name for name, field in type(network).model_fields.items()]
 
 
-#: the column of comments, and the longest line
-COLUMN, WIDTH = 44, 118
-
-
-def dump_with_comments(network: Network, *, schema_path: str | None = None) -> str:
-    """The text of a preset with a comment for each option, at its first use."""
-    text = dump(network, schema=schema_path)
-    lines = text.splitlines()
-    written_comments: set[str] = set()
-    for path, number in sorted(read(text).lines.items(), key=lambda item: (item[1], -len(item[0]))):
-        comment = _describe_option(path, network)
-        if not comment or not isinstance(path[-1], str) or comment in written_comments:
-            continue
-        line = lines[number - 1]
-        if " # " in line or line.startswith("#"):
-            continue
-        written_comments.add(comment)
-        lines[number - 1] = _add_comment(line, comment)
-    return "\n".join(lines) + "\n"
-
-
-def _describe_option(path: YamlPath, network: Network) -> str:
-    nodes = schema.at(path) if path else []
-    if path[:1] == ("platform",) and len(path) == 2:
-        nodes = [
-            {"description": info.description}
-            for name, info in type(network.platform).model_fields.items()
-            if name == path[1] and info.description
-        ]
-    description = str(nodes[0].get("description", "")) if nodes else ""
-    return " ".join(description.split())
-
-
-def _add_comment(line: str, comment: str) -> str:
-    """The line with its comment. A long comment is above its line."""
-    start = f"{line}  ".ljust(COLUMN)
-    if len(start) + 2 + len(comment) <= WIDTH:
-        return f"{start}# {comment}"
-    indent = line[: len(line) - len(line.lstrip(" -"))].replace("-", " ")
-    if line.lstrip().startswith("-"):  # a comment between the dash and its key would belong to the item before
-        indent = line[: len(line) - len(line.lstrip())]
-    return "\n".join(
-        [*textwrap.wrap(comment, WIDTH, initial_indent=f"{indent}# ", subsequent_indent=f"{indent}# "), line]
-    )
+def dump_with_comments(network: Network) -> str:
+    """The text of a preset for its user: the answers, below comments that say how to go on."""
+    first_line, _, body = dump(network).partition("\n")
+    return f"{first_line}\n{_ADVICE}\n{body}"

@@ -1,4 +1,4 @@
-"""The networks of a snapshot, one line each, and the nodes and recent blocks of a healthy one."""
+"""The networks of a snapshot, one line each, and the recent blocks of a healthy one."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from bevel_tui.views.certificates import remaining
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.ledger_explorer import LedgerView, describe_row, fold_blocks
-from bevel_tui.views.network_drawings import describe_snapshot, list_running_nodes
+from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.one_network import select_network
-from bevel_tui.views.overview import Overview, overview
-from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style, word
+from bevel_tui.views.overview import overview
+from bevel_tui.views.state_labels import Line, Span, few, plural, word
 from bevel_tui.views.text_width import Canvas
 
 #: codes of the findings that a renewal ends
@@ -86,21 +86,6 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
         rows.simulated,
         bool(rows.stopped),
     )
-
-
-def draw_nodes(snapshot: Snapshot, rows: Overview, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:
-    """A table of all nodes with their heights and peers."""
-    figures = {(node.cluster, node.organization, node.node): node for node in snapshot.ledgers}
-    table: list[list[Span]] = [[(title, "dim") for title in ("  Node", "Organization", "Block", "Peers")]]
-    for row in (row for cluster in rows.clusters for row in cluster.organizations):
-        for release, node in list_running_nodes(snapshot, row, diagnosis):
-            known = figures.get((row.place.cluster, str(row.place.organization), release))
-            numbers = (known.height, known.peers) if known is not None else (None, None)
-            name = (f"{glyph(node.state)} {release}", "" if node.state == "ok" else style(node.state))
-            table.append(
-                [name, (str(row.place.organization), "dim"), *(("-" if n is None else str(n), "") for n in numbers)]
-            )
-    return _align(table, canvas) if len(table) > 1 else []
 
 
 def draw_blocks(ledger: LedgerView, canvas: Canvas) -> list[Line]:

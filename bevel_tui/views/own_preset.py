@@ -22,6 +22,12 @@ def use_own_preset(command: str, snapshot: Snapshot, preset_option: str) -> str:
     return command
 
 
+def read_verb(command: str | None) -> str:
+    """The name of a command of bevel-tui, such as ``restore``. Empty for other programs and for a sequence of commands."""
+    program, verb, *_ = (*(command or "").split(), "", "")
+    return verb if program == "bevel-tui" else ""
+
+
 def shorten_command(command: str) -> str:
     """The command for a dialog, without its alternative. Empty for a pipeline, which explains nothing."""
     short = command.partition(" || ")[0]

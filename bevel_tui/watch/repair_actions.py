@@ -120,6 +120,33 @@ def rerun_checks_action(network: str, cluster: str, context: str, tools: _Tools)
     )
 
 
+def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, kubeconfig: str | None) -> list[Action]:
+    """Return the deployment of the network that has this namespace, or else of each one in the cluster."""
+    networks = [network for network in snapshot.networks if cluster in network.clusters]
+    owners = [network for network in networks if namespace in network.namespaces.get(cluster, ())]
+    return [
+        Action(
+            kind="retry-release",
+            title=f"Deploy network {network.name} again?",
+            effect=_describe_deployment(network.name),
+            command=_Tools(network.clusters[cluster], kubeconfig, kubeconfig).ours("deploy", network.name),
+            cluster=cluster,
+            context=network.clusters[cluster],
+            name=network.name,
+            network=network.name,
+        )
+        for network in owners or networks
+    ]
+
+
+def _describe_deployment(network: str) -> str:
+    return (
+        f"bevel-tui deploys network {network} again with the preset that its clusters store. Edits of your file are not "
+        "applied. The run installs every release that is missing, damaged or differs from that preset, so it also "
+        "finishes an interrupted change. Ledger data and keys stay."
+    )
+
+
 def _release_actions(
     snapshot: Snapshot,
     cluster_snapshot: ClusterSnapshot,
@@ -140,11 +167,7 @@ def _release_actions(
             Action(
                 kind="retry-release",
                 title=f"Reinstall release {release_state.name}?",
-                effect=(
-                    f"bevel-tui deploys network {network} again with the preset that its clusters store. Edits of your "
-                    "file are not applied. The run reinstalls this release and every other one that is damaged or differs "
-                    "from that preset, so it also finishes an interrupted change. Ledger data and keys stay."
-                ),
+                effect=_describe_deployment(network),
                 command=tools.ours("deploy", network),
                 name=release_state.name,
                 network=network,

@@ -22,8 +22,8 @@ class About(NamedTuple):
 GATEWAYS: Mapping[str, About] = {
     "haproxy": About("HAProxy Ingress", "Forwards TLS connections to the nodes by host name.", "443 (TLS), 80"),
     "ambassador": About(
-        "Ambassador",
-        "Routes requests to the nodes by host name, and gives each node its own TCP port.",
+        "Emissary-ingress",
+        "Routes by host name and by port. Presets call it ambassador.",
         "80 or 443, and one P2P port for each node",
     ),
     "istio": About("Istio", "A service mesh.", ""),

@@ -11,7 +11,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.ui.widgets import dialog
 from bevel_tui.ui.widgets.dialog import Answer, Dialog
 from bevel_tui.views.network_list import RENEWABLE
-from bevel_tui.views.own_preset import shorten_command
+from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 #: deploys the network of this name again, on a screen of its own. None if the caller cannot deploy
 Retry = Callable[[str], None]
 
+#: commands in remedies that `NetworkActions` has under the same name
+_MANAGED = frozenset({"renew", "restore", "close"})
 _NAMES = {
     "restart-pod": "Restart the pod",
     "rerun-job": "Run the Job again",
@@ -40,15 +42,22 @@ A headless run stops at its time limit. To resume the run with a longer time lim
   bevel-tui deploy --preset FILE --timeout 2h"""
 
 
+def _name_action(action: Action) -> str:
+    is_whole_network = action.kind == "retry-release" and action.namespace is None
+    return f"{'Deploy the network again' if is_whole_network else _NAMES[action.kind]}: {action.name}"
+
+
 def offer_actions(screen: Screen[None], source: Source, about: Subject, retry: Retry | None) -> None:
     """Let the user choose and confirm an action for an object or a finding, then carry it out. Without possible actions,
     say so."""
     if source.readonly:
         screen.notify("The dashboard was started with --readonly and cannot make changes.", severity="warning")
         return
-    if isinstance(about, Finding) and about.code in RENEWABLE and source.renew is not None:
-        source.renew(about.cluster, about.namespace)
-        return
+    if isinstance(about, Finding) and source.manage is not None:
+        verb = "renew" if about.code in RENEWABLE else read_verb(about.command)
+        if verb in _MANAGED:
+            source.manage(verb, about.cluster, about.namespace)
+            return
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
     if advice and not actions:
@@ -59,8 +68,7 @@ def offer_actions(screen: Screen[None], source: Source, about: Subject, retry: R
         return
     letters = iter("123456789")
     answers = tuple(
-        Answer(str(number), clean(f"{_NAMES[action.kind]}: {action.name}"), next(letters))
-        for number, action in enumerate(actions)
+        Answer(str(number), clean(_name_action(action)), next(letters)) for number, action in enumerate(actions)
     )
 
     def chosen(answer: str | None) -> None:

@@ -77,6 +77,7 @@ class SourceScreen(BaseScreen):
         if overview is not None:
             self.header.network = ", ".join(overview.networks)
             self.header.simulated = overview.simulated
+        self.header.note = "the file differs from what runs" if self.source.has_undeployed_edits else ""
         self.draw(self.source.snapshot)
 
     def draw(self, snapshot: Snapshot) -> None:

@@ -8,7 +8,7 @@ from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.widgets import DataTable
 
-from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.objects import get_metadata, get_status
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen
@@ -48,12 +48,14 @@ class KindScreen(SourceScreen):
                 meta = get_metadata(observed)
                 subject = Subject(cluster.cluster, self._kind, meta.get("namespace"), str(meta.get("name")))
                 state, details = object_health.health({**observed, "kind": self._kind})
+                is_over = self._kind == "Pod" and get_status(observed).get("phase") == "Succeeded"
+                state_text = plain_cell("- completed", "dim") if is_over else state_cell(state)
                 place = (subject.cluster, subject.namespace or "", subject.name)
                 self._subjects[" ".join(place)] = subject
-                rows.append((" ".join(place), (state_cell(state), *map(plain_cell, place), plain_cell(details, "dim"))))
+                rows.append((" ".join(place), (state_text, *map(plain_cell, place), plain_cell(details, "dim"))))
         table = self.query_one(Table)
         table.border_title = f"{self._kind} ({len(rows)})"
-        table.fill(sorted(rows, key=lambda row: row[0]))
+        table.fill(sorted(rows, key=lambda row: (row[1][0].style == "dim", row[0])))
 
     def selected_subject(self) -> Subject | None:
         return self._subjects.get(self.query_one(Table).selected_key or "")

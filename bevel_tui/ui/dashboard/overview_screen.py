@@ -48,16 +48,21 @@ from bevel_tui.views.checks import about, is_closable, ledgers, list_exposures
 from bevel_tui.views.findings import finding_lines
 from bevel_tui.views.ledger_explorer import LedgerView
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.network_list import draw_blocks, draw_nodes
+from bevel_tui.views.network_list import draw_blocks
+from bevel_tui.views.node_rows import NodeRow, list_node_rows
 from bevel_tui.views.objects import Subject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, matrix
 from bevel_tui.views.run_panels import ledger_line, problem
-from bevel_tui.views.state_labels import clean, plural
+from bevel_tui.views.state_labels import clean, glyph, plural, style
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.views.time_formats import time_of_day
 
-_TABS = ("findings", "checks", "matrix", "timeline", "places")
-_TITLES = ("Findings", "Checks", "Connections", "Changes", "Clusters")
+_TABS = ("findings", "checks", "matrix", "timeline", "places", "nodes")
+_TITLES = ("Findings", "Checks", "Connections", "Changes", "Clusters", "Nodes")
+_NODE_HELP = (
+    "Press Enter for a node's state and events, or l for its logs.\n\n"
+    "Each node with its version, its latest block, the number of its peers, and the restarts of its containers."
+)
 #: the blocks with which the list of recent blocks begins
 _RECENT = 20
 #: the widget that takes the focus in each tab
@@ -67,6 +72,7 @@ _INSIDE = {
     "matrix": "#matrix-table",
     "timeline": "#timeline-table",
     "places": "#places",
+    "nodes": "#node-table",
 }
 
 
@@ -80,6 +86,7 @@ class DashboardScreen(SourceScreen):
         Binding("3", "tab('matrix')", "Connections", id="dashboard.matrix", show=False),
         Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False),
         Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False),
+        Binding("6", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False),
         Binding(
             "m",
             "menu",
@@ -129,12 +136,13 @@ class DashboardScreen(SourceScreen):
     def __init__(self, source: Source, *, retry: Retry | None = None, tools: Tools | None = None) -> None:
         super().__init__(source, retry=retry)
         source.navigator = jump_targets
-        source.renew = self._renew if tools is not None and tools.setup is not None else None
+        source.manage = self._manage_place if tools is not None and tools.setup is not None else None
         self._tools = tools
         #: the network whose blocks are followed, and its ledger
         self._followed, self._ledger = "", LedgerView()
         #: the checks of the rows, by key, with the number of checks that a row stands for
         self._listed_checks: dict[str | None, tuple[CheckResult, int]] = {}
+        self._nodes: dict[str | None, NodeRow] = {}
 
     def body(self) -> ComposeResult:
         yield NetworkMap()
@@ -151,9 +159,7 @@ class DashboardScreen(SourceScreen):
                 with Vertical(id="healthy"):
                     yield Static(id="all-well")
                     with Horizontal():
-                        yield with_help(
-                            Lines(id="nodes"), "Each node with its latest block and the number of its peers."
-                        )
+                        yield with_help(Table(id="nodes", sortable=True), _NODE_HELP)
                         yield with_help(Lines(id="blocks"), "The latest blocks. Press b to explore the ledger.")
             yield with_help(
                 Table(id="check-table", sortable=True),
@@ -174,6 +180,7 @@ class DashboardScreen(SourceScreen):
                 "Each row shows the most severe state among its findings, pods and releases. "
                 "The state is unknown if you do not have permission to read these resources.",
             )
+            yield with_help(Table(id="node-table", sortable=True), _NODE_HELP)
 
     def on_mount(self) -> None:
         self.query_one("#preview").can_focus = self.query_one("#ledgers").can_focus = False
@@ -182,6 +189,8 @@ class DashboardScreen(SourceScreen):
         )
         self.query_one("#check-table", DataTable).add_columns("State", "Check", "Cluster", "From", "Result")
         self.query_one("#timeline-table", DataTable).add_columns("Time", "Cluster", "State", "Change")
+        for table in self.query("#nodes, #node-table").results(Table):
+            table.add_columns("  Node", "Organization", "Version", "Block", "Peers", "Restarts")
         self.query_one("#all-well", Static).update(Content("Reading the clusters..."))
         self._show_tabs("Findings", "Checks")
         super().on_mount()
@@ -221,7 +230,8 @@ class DashboardScreen(SourceScreen):
         self.query_one("#healthy").display = nothing
         if nothing:
             self.query_one("#all-well", Static).update(Content(_no_problems_text(snapshot, overview)))
-            self._show_nodes()
+            self._show_blocks()
+        self._show_nodes(snapshot, overview, is_healthy=nothing)
         self._follow_blocks(overview)
         roots = len(diagnosis.roots)
         bad = sum(check.status == "failed" for check in snapshot.checks)
@@ -248,12 +258,28 @@ class DashboardScreen(SourceScreen):
         """Give the drawing its share of the new height."""
         self._draw_network()
 
-    def _show_nodes(self) -> None:
-        snapshot, overview = self.source.snapshot, self.source.overview
-        nodes, blocks = self.query_one("#nodes", Lines), self.query_one("#blocks", Lines)
-        if snapshot is not None and overview is not None:
-            nodes.show(draw_nodes(snapshot, overview, self.source.diagnosis, Canvas(nodes.room)))
-        blocks.display = bool(self._ledger.blocks or self._ledger.heights)
+    def _show_nodes(self, snapshot: Snapshot, overview: Overview, *, is_healthy: bool) -> None:
+        """Fill both tables of nodes. The cursor begins in that of a healthy network, and leaves it for the first problem."""
+        is_first = not self._nodes
+        nodes = list(list_node_rows(snapshot, overview, self.source.diagnosis))
+        self._nodes = {node.key: node for node in nodes}
+        for table in self.query("#nodes, #node-table").results(Table):
+            table.fill((node.key, _node_cells(node)) for node in nodes)
+        table = self.query_one("#nodes", Table)
+        table.display = bool(nodes)
+        if is_first and nodes and is_healthy and self._tab == "findings":
+            self.set_focus(table)
+        elif self.focused is table and not is_healthy:
+            self.set_focus(self.query_one("#finding-tree"))
+
+    def _get_focused_node(self) -> NodeRow | None:
+        table = self.focused
+        is_of_nodes = isinstance(table, Table) and table.id in ("nodes", "node-table")
+        return self._nodes.get(table.selected_key) if isinstance(table, Table) and is_of_nodes else None
+
+    def _show_blocks(self) -> None:
+        blocks = self.query_one("#blocks", Lines)
+        blocks.display = bool(self._ledger.blocks or self._ledger.heights) and not self.has_class("-narrow")
         blocks.show(draw_blocks(self._ledger, Canvas(blocks.room, blocks.content_region.height)))
 
     def _follow_blocks(self, overview: Overview) -> None:
@@ -273,7 +299,7 @@ class DashboardScreen(SourceScreen):
                 async for entry in entries:
                     is_block = isinstance(self._ledger.apply(entry), LedgerBlock)
                     if (is_block or not self._ledger.blocks) and self.is_current:
-                        self._show_nodes()
+                        self._show_blocks()
 
     def _show_checks(self, snapshot: Snapshot) -> None:
         rows = _check_rows(_visible_checks(snapshot, every=self._every))
@@ -292,7 +318,7 @@ class DashboardScreen(SourceScreen):
             for line in ledger_line(result, canvas, name)
         ]
         if exposures := list_exposures(snapshot.checks):
-            keys = "2 lists them" + (", C closes the network" if is_closable(exposures) and self.source.renew else "")
+            keys = "2 lists them" + (", C closes the network" if is_closable(exposures) and self.source.manage else "")
             lines.append(
                 canvas.fit(
                     (f"! Open to strangers: {plural(len(exposures), 'warning')}", "yellow"), (f" ({keys})", "dim")
@@ -351,7 +377,9 @@ class DashboardScreen(SourceScreen):
         """The row of the table if it has the focus, else that of the part that is selected in the drawing."""
         table, part = self.query_one("#places", Table), self.query_one(NetworkMap).selected
         selected_key = table.selected_key
-        if not table.has_focus and part is not None:
+        if (node := self._get_focused_node()) is not None:
+            selected_key = _place_key(node.organization)
+        elif not table.has_focus and part is not None:
             selected_key = f"{part.cluster}/{part.network}/{part.organization}" if part.organization else part.cluster
         for cluster in overview.clusters:
             if selected_key == cluster.cluster:
@@ -365,7 +393,7 @@ class DashboardScreen(SourceScreen):
 
     def on_data_table_row_highlighted(self, event: DataTable.RowHighlighted) -> None:
         """Update the details when another row is selected."""
-        if event.data_table.id == "places" and self.source.overview is not None:
+        if event.data_table.id in ("places", "nodes", "node-table") and self.source.overview is not None:
             self._show_details(self.source.overview)
 
     def on_network_map_selected(self) -> None:
@@ -386,6 +414,8 @@ class DashboardScreen(SourceScreen):
         """Open the selected cluster, organization or check."""
         if event.data_table.id == "places":
             self.on_network_map_opened()
+        elif self._get_focused_node() is not None:
+            self.action_inspect("events")
         elif event.data_table.id == "check-table" and event.row_key.value in self._listed_checks:
             check, alike = self._listed_checks[event.row_key.value]
             if alike > 1:
@@ -411,7 +441,7 @@ class DashboardScreen(SourceScreen):
     def on_lines_resized(self) -> None:
         """Wrap the lines again for the new width."""
         self._show_preview()
-        self._show_nodes()
+        self._show_blocks()
 
     def _show_preview(self) -> None:
         node = self.query_one("#finding-tree", Findings).cursor_node
@@ -437,13 +467,18 @@ class DashboardScreen(SourceScreen):
         if action in ("connect", "test_paths"):
             return self._connects and self._tools is not None
         if action in ("menu", "manage"):
-            return self._connects and self.source.renew is not None and not self.source.readonly
+            return self._connects and self.source.manage is not None and not self.source.readonly
         if action == "adopt":
             return self._tools is not None
         return super().check_action(action, parameters)
 
     def selected_subject(self) -> Subject | None:
-        """The object of the selected finding."""
+        """The workload of the selected node, or the object of the selected finding."""
+        ledger_node = self._get_focused_node()
+        if ledger_node is None and not self.source.diagnosis.findings:
+            ledger_node = self._nodes.get(self.query_one("#nodes", Table).selected_key)
+        if ledger_node is not None:
+            return ledger_node.workload
         node = self.query_one("#finding-tree", Findings).cursor_node
         return subject_of(node.data) if node is not None and node.data is not None else None
 
@@ -511,11 +546,9 @@ class DashboardScreen(SourceScreen):
         if overview is not None and setup is not None and network is not None:
             getattr(NetworkActions(self.app, setup, network, simulated=overview.simulated), verb)()
 
-    def _renew(self, cluster: str, namespace: str | None) -> None:
+    def _manage_place(self, verb: str, cluster: str, namespace: str | None) -> None:
         networks = self.source.snapshot.networks if self.source.snapshot is not None else ()
-        self.action_manage(
-            "renew", next((n.name for n in networks if namespace in n.namespaces.get(cluster, ())), None)
-        )
+        self.action_manage(verb, next((n.name for n in networks if namespace in n.namespaces.get(cluster, ())), None))
 
     def _name_selected_network(self, overview: Overview) -> str:
         """The network of the selected row, else the first one."""
@@ -600,8 +633,8 @@ class DashboardScreen(SourceScreen):
     def action_tab(self, name: str) -> None:
         """Show a tab and focus it."""
         self._tab = name
-        self.query_one("#tabs", ContentSwitcher).current = {"checks": "check-table", "timeline": "timeline-table"}.get(
-            name, name
+        self.query_one("#tabs", ContentSwitcher).current = (
+            name if name in ("findings", "matrix") else _INSIDE[name].removeprefix("#")
         )
         self._show_tabs(*self._names[:2])
         inside = self.query_one(_INSIDE[name])
@@ -681,6 +714,15 @@ def _place_rows(overview: Overview) -> list[Row]:
     return rows
 
 
+def _node_cells(node: NodeRow) -> tuple[Text, ...]:
+    figures = (node.version or None, node.height, node.peers, node.restarts)
+    return (
+        plain_cell(f"{glyph(node.state)} {node.name}", "" if node.state == "ok" else style(node.state)),
+        plain_cell(node.organization.place.organization, "dim"),
+        *(plain_cell("-" if figure is None else figure) for figure in figures),
+    )
+
+
 def _place_key(row: OrganizationRow) -> str:
     return f"{row.place.cluster}/{row.place.network}/{row.place.organization}"
 
@@ -715,7 +757,7 @@ def _row_facts(row: ClusterRow | OrganizationRow) -> str:
     else:
         facts = [
             f"context {row.context}",
-            *([f"{_format_share(row.nodes)} nodes ready"] if row.nodes[1] else []),
+            *([f"{_format_share(row.nodes)} Kubernetes nodes ready"] if row.nodes[1] else []),
             *([f"Kubernetes {row.version}"] if row.version else []),
             *([row.note] if row.note else []),
             *([f"gateway {', '.join(row.addresses)}"] if row.addresses else []),

@@ -11,15 +11,19 @@ from collections import deque
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
+from functools import lru_cache
+from pathlib import Path
 from typing import Any, Protocol
 
 from bevel_tui import api
+from bevel_tui.api.repairs import add_deployment
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
+from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
 from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.palette import Command
@@ -28,12 +32,17 @@ from bevel_tui.views.dashboard_changes import Entry, changes
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
-from bevel_tui.views.own_preset import use_own_preset
+from bevel_tui.views.own_preset import read_verb, use_own_preset
 
 #: the most changes that are remembered
 KEPT = 500
 #: seconds between two looks of a screen
 LOOK = 0.25
+
+
+@lru_cache(maxsize=1)
+def _load_preset(path: str, _modified: int) -> Network:
+    return api.load(path)
 
 
 class Watch(Protocol):
@@ -84,12 +93,15 @@ class Source:
     ) -> None:
         """`preset` is the file that the user has named; commands then use it. `network`: show only this one."""
         self._network = network
+        self._preset = preset
         self._preset_option = f"--preset {quoted(preset)}" if preset else ""
         self.readonly = readonly
         #: set by the dashboard's first screen
         self.navigator: Navigator | None = None
-        #: begins the renewal for the network that has this cluster and namespace; set by the first screen, too
-        self.renew: Callable[[str, str | None], None] | None = None
+        #: begins an action of `NetworkActions` for the network that has this cluster and namespace; set by the first screen, too
+        self.manage: Callable[[str, str, str | None], None] | None = None
+        #: whether the user's file has changes that are not deployed
+        self.has_undeployed_edits = False
         #: returns what a repair of the network of this name would do, one line for each effect
         self.preview: Callable[[str], Awaitable[list[str]]] | None = None
         self.snapshot: Snapshot | None = None
@@ -115,6 +127,7 @@ class Source:
                     snapshot = self._with_pod_checks(observed_snapshot)
                     # the first diagnosis of a large network takes a second or two: handle keys first
                     snapshot, diagnosis = await asyncio.to_thread(self._diagnose, snapshot)
+                    self.has_undeployed_edits = await asyncio.to_thread(self._compare_preset, watch.networks())
                     self._store_snapshot(snapshot, diagnosis)
         except BevelError as error:
             self.problem = error
@@ -136,6 +149,16 @@ class Source:
         snapshot, diagnosis = select_network(snapshot, diagnosis, self._network)
         return snapshot, adapt_findings(diagnosis, snapshot, preset_option=self._preset_option)
 
+    def _compare_preset(self, networks: Sequence[Network]) -> bool:
+        """Whether the user's file differs from the network of its name. A file that is invalid now does."""
+        if self._preset is None or not Path(self._preset).is_file():
+            return False
+        try:
+            preset = _load_preset(self._preset, Path(self._preset).stat().st_mtime_ns)
+        except (BevelError, OSError):
+            return True
+        return any(network.name == preset.name and has_edits(preset, network) for network in networks)
+
     def _store_snapshot(self, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
         if self.snapshot is not None:
             self.timeline.extend(changes(self.snapshot, snapshot, self.diagnosis, diagnosis))
@@ -152,9 +175,12 @@ class Source:
         """The possible actions for a finding, or for an object of the newest snapshot."""
         if self.snapshot is None:
             return ()
+        actions = api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
+        if isinstance(about, Finding) and read_verb(about.command) in {"deploy", "plan"}:
+            actions = add_deployment(actions, self.snapshot, about, self.kubeconfig)
         return tuple(
             action.model_copy(update={"command": use_own_preset(action.command, self.snapshot, self._preset_option)})
-            for action in api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
+            for action in actions
         )
 
     def advice(self, about: Subject) -> str | None:

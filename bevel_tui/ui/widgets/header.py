@@ -16,6 +16,8 @@ class Header(Widget):
     heading: reactive[str] = reactive("")
     crumbs: reactive[tuple[str, ...]] = reactive(())
     network: reactive[str] = reactive("")
+    #: a warning about the network, in a few words
+    note: reactive[str] = reactive("")
     simulated: reactive[bool] = reactive(False)
 
     def render(self) -> Content:
@@ -24,17 +26,19 @@ class Header(Widget):
         mark = " simulated " if self.simulated else ""
         network = clean(self.network)
         right = f"{network} " if network else ""
+        note = f"{self.note}  " if self.note else ""
         left = f" bevel-tui  {self.heading}"
         crumbs = "  " + " › ".join(clean(crumb) for crumb in self.crumbs) if self.crumbs else ""
-        room = width - cell_len(left) - cell_len(right) - cell_len(mark) - 1
+        room = width - cell_len(left) - cell_len(note + right + mark) - 1
         if cell_len(crumbs) > room:
             crumbs = crumbs[: max(0, room - 1)] + "…" if room > 6 else ""
-        gap = max(1, width - cell_len(left) - cell_len(crumbs) - cell_len(right) - cell_len(mark))
+        gap = max(1, width - cell_len(left) - cell_len(crumbs) - cell_len(note + right + mark))
         return Content.assemble(
             (" bevel-tui ", "bold $primary"),
             f" {self.heading}",
             (crumbs, "$text-muted"),
             " " * gap,
+            (note, "$warning"),
             (right, "bold"),
             (mark, "bold $background on $warning") if mark else "",
         )

@@ -30,7 +30,7 @@ class FileDialog(ModalScreen[Path | None]):
     def __init__(
         self, title: str, path: str, *, saving: bool, names: Mapping[str, str] | None = None, own: Path | None = None
     ) -> None:
-        """`names`: shipped presets and their descriptions. `own`: a file that may be replaced without asking."""
+        """`names`: presets to offer and their descriptions. `own`: a file that may be replaced without asking."""
         super().__init__()
         self._own = own
         self._heading, self._path, self._saving, self._names = title, path, saving, dict(names or {})
@@ -41,7 +41,7 @@ class FileDialog(ModalScreen[Path | None]):
             yield Input(self._path, id="path", compact=True, placeholder="path to a file")
             yield Static("", id="said")
             if self._names:
-                yield Static(Content.styled("Or choose an example", "bold"))
+                yield Static(Content.styled("Or choose one", "bold"))
                 yield Options(*self._options(""), id="examples", compact=True)
 
     def on_mount(self) -> None:

@@ -123,7 +123,7 @@ class GatewayScreen(StepScreen):
             if reason
         ]
         if refused:
-            lines.append(f"Not possible for this network: {', '.join(refused)} (F1 says why)")
+            lines.append(f"Not possible here: {', '.join(refused)} (F1 says why)")
         network = self.draft.judge().network
         if network is None:
             lines.append(f"Ports to open in your firewall: {choices.GATEWAYS[name].needs or 'none'}")
@@ -133,8 +133,9 @@ class GatewayScreen(StepScreen):
 
             plan = api.plan(network)
             ports = {step.cluster: step.ports for step in plan.steps if isinstance(step, AddressStep)}
-            for cluster, opened in ports.items():
-                lines.append(f"Ports to open in the firewall for {cluster}: {_format_ranges(opened)}")
+            for opened in dict.fromkeys(ports.values()):
+                clusters = ", ".join(cluster for cluster in ports if ports[cluster] == opened)
+                lines.append(f"Ports to open in the firewall for {clusters}: {_format_ranges(opened)}")
             if not ports and name == "none":
                 node = sorted({e.port for e in plan.endpoints if e.node_port})
                 lines.append(

@@ -47,11 +47,19 @@ def confirm_discard(app: App[Any], setup: Setup, go_on: Callable[[], None]) -> N
     if not setup.dirty or (setup.draft.judge().network in setup.deployed.values() and not has_failed):
         go_on()
         return
-    answers = (Answer("keep", "Keep them", "k"), Answer("discard", "Discard them", "d", danger=True))
-    text = f"The wizard has unsaved answers for {setup.draft.get(('name',))}."
-    app.push_screen(
-        Dialog("Discard your answers?", text, answers), lambda answer: go_on() if answer == "discard" else None
+    answers = (
+        Answer("keep", "Keep them, and return to them", "k"),
+        Answer("discard", "Discard them", "d", danger=True),
     )
+    text = f"The wizard has unsaved answers for {setup.draft.get(('name',))}."
+
+    def answered(answer: str | None) -> None:
+        if answer == "discard":
+            go_on()
+        elif answer == "keep":
+            app.push_screen(screen_of("review", setup))
+
+    app.push_screen(Dialog("Discard your answers?", text, answers), answered)
 
 
 class NetworkActions:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, cast
@@ -349,10 +350,9 @@ class StartScreen(BaseScreen):
         from bevel_tui.network.shipped import about, names
         from bevel_tui.ui.wizard.file_dialog import FileDialog
 
-        self.app.push_screen(
-            FileDialog("Open a preset", "", saving=False, names={name: about(name) for name in names()}),
-            self._open_preset,
-        )
+        offers = dict.fromkeys(_list_local_presets(), "Your preset in this folder.")
+        offers |= {name: about(name) for name in names()}
+        self.app.push_screen(FileDialog("Open a preset", "", saving=False, names=offers), self._open_preset)
 
     def _open_preset(self, path: Path | None) -> None:
         from bevel_tui import api
@@ -466,6 +466,16 @@ class StartScreen(BaseScreen):
         from bevel_tui.ui.widgets.dialog import show_error
 
         show_error(self.app, error)
+
+
+def _list_local_presets() -> list[str]:
+    presets = []
+    for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
+        with suppress(OSError):
+            if path.is_file():
+                with path.open("rb") as file:
+                    presets += [path.name] if b"bevel-tui/v1" in file.read(8192) else []
+    return presets
 
 
 def _import_next_screens() -> None:

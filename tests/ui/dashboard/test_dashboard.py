@@ -377,12 +377,39 @@ async def test_a_healthy_network_shows_its_nodes_and_blocks(snapshot: Compare) -
         snapshot(pilot, "dashboard-blocks")
 
 
-async def test_the_repair_of_an_expiring_certificate_is_the_renewal() -> None:
-    renewed: list[tuple[str, str | None]] = []
+@pytest.mark.parametrize(
+    ("code", "command", "verb"),
+    [
+        ("TLS-EXPIRING", None, "renew"),
+        ("HELM-MISSING", "bevel-tui restore FILE --key KEY-FILE --context east", "restore"),
+        ("EXPOSED", "bevel-tui close net", "close"),
+    ],
+)
+async def test_repair_begins_what_the_remedy_names(code, command, verb) -> None:
+    begun = []
     async with dashboard(Played(healthy())) as (pilot, source):
-        source.renew = lambda *place: renewed.append(place)
-        finding = Finding(
-            code="TLS-EXPIRING", cluster="east", namespace="a-net", kind="Secret", name="tls", cause="", remedy=""
-        )
-        offer_actions(pilot.app.screen, source, finding, None)
-    assert renewed == [("east", "a-net")]
+        source.manage = lambda *action: begun.append(action)
+        place = {"cluster": "east", "namespace": "a-net", "kind": "Secret", "name": "tls"}
+        offer_actions(pilot.app.screen, source, Finding(code=code, cause="", remedy="", command=command, **place), None)
+    assert begun == [(verb, "east", "a-net")]
+
+
+async def test_missing_release_is_repaired_by_a_deployment() -> None:
+    retried: list[str] = []
+    async with dashboard(Played(healthy())) as (pilot, source):
+        place = {"cluster": "east", "namespace": "supplychain-bes", "kind": "Release", "name": "not-installed"}
+        finding = Finding(code="HELM-MISSING", cause="", remedy="", command="bevel-tui deploy net", **place)
+        offer_actions(pilot.app.screen, source, finding, retried.append)
+        await settle(pilot)
+        await pilot.press("1", "d")
+        await settle(pilot)
+    assert retried == ["besu-two-clusters"]
+
+
+@pytest.mark.parametrize(("state", "keys"), [(healthy, ("down", "l")), (image_gone, ("6", "down", "enter"))])
+async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
+    async with dashboard(Played(state())) as (pilot, _):
+        await pilot.press(*keys)
+        await settle(pilot)
+        assert isinstance(pilot.app.screen, ObjectScreen)
+        assert pilot.app.screen.subject == Subject("east", "StatefulSet", "supplychain-bes", "besu-node-validator-2")
