@@ -129,9 +129,11 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
 
 def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color: str, *, checked: bool) -> int:
     from bevel_tui.diagnosis.rules.not_yet_created import is_stopped, may_be_deployed
+    from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
     from bevel_tui.output import diagnosis as findings
     from bevel_tui.output.choose_renderer import results
 
+    ledgers = list_ledger_lines(snapshot)
     clusters = [
         {
             "name": cluster.cluster,
@@ -148,7 +150,7 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
         for name, context in unseen.items()
     ]
     if output == "json":
-        sys.stdout.write(findings.to_json(diagnosis, clusters=clusters) + "\n")
+        sys.stdout.write(findings.to_json(diagnosis, clusters=clusters, ledgers=ledgers) + "\n")
     else:
         names = ", ".join(
             f"{cluster.cluster}{' (simulated)' if cluster.simulated else ''}" for cluster in snapshot.clusters
@@ -179,7 +181,7 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
         is_deployed = not snapshot.networks or len(absent_networks) < len(snapshot.networks)
         if is_deployed and not diagnosis.findings:
             looked_at += f" Not examined: {_describe_limits(snapshot)}."
-        findings.text(results(colour=color), diagnosis, looked_at=looked_at, is_deployed=is_deployed)
+        findings.text(results(colour=color), diagnosis, looked_at=looked_at, is_deployed=is_deployed, ledgers=ledgers)
     return exit_code(snapshot, diagnosis)
 
 

@@ -37,7 +37,7 @@ def command(
     kubeconfig: str | None,
     color: str,
 ) -> None:
-    """Show the state of a network's clusters, organizations, pods and releases.
+    """Show whether the ledger takes transactions, and the state of its clusters, organizations, pods and releases.
 
     Without a preset, the command shows all networks in your contexts. It changes nothing.
     Exit codes: 0 no errors, 7 errors, 3 no cluster could be used.
@@ -56,7 +56,7 @@ def command(
     snapshot, diagnosis = select_network(snapshot, api.diagnose(snapshot, kubeconfig=kubeconfig), network)
     network_overview = overview(snapshot, diagnosis)
     if output == "json":
-        sys.stdout.write(status.to_json(network_overview, diagnosis) + "\n")
+        sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
     else:
-        status.text(results(colour=color), network_overview, diagnosis, snapshot.checks)
+        status.text(results(colour=color), network_overview, diagnosis, snapshot=snapshot)
     ctx.exit(exit_code(snapshot, diagnosis))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from bevel_tui.diagnosis.rules.verdict import judge_links
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import get_status
 from bevel_tui.views.checks import find_links
@@ -106,7 +107,7 @@ def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnos
                 domain=", ".join(filter(None, domains)),
             )
         )
-    return Drawing(tuple(clusters), find_links(snapshot.checks))
+    return Drawing(tuple(clusters), judge_links(snapshot) | find_links(snapshot.checks))
 
 
 def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diagnosis) -> list[tuple[str, Node]]:

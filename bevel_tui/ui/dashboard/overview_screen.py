@@ -19,6 +19,7 @@ from textual.widgets import ContentSwitcher, DataTable, Static
 
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.diagnosis.certificate_list import expiry
+from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
 from bevel_tui.network.model import Network
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
@@ -44,7 +45,7 @@ from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.views.assistant_text import write_prompt
 from bevel_tui.views.certificates import next_to_expire
-from bevel_tui.views.checks import about, is_closable, ledgers, list_exposures
+from bevel_tui.views.checks import about, is_closable, list_exposures
 from bevel_tui.views.findings import finding_lines
 from bevel_tui.views.ledger_explorer import LedgerView
 from bevel_tui.views.network_drawings import describe_snapshot
@@ -307,10 +308,10 @@ class DashboardScreen(SourceScreen):
         self.query_one("#check-table", Table).fill((key, cells) for key, cells, _, _ in rows)
 
     def _show_ledgers(self, snapshot: Snapshot) -> None:
-        """Write one line for each network: whether its ledger works."""
+        """Write one line for each network: whether its ledger takes transactions."""
         box = self.query_one("#ledgers", Lines)
         canvas = Canvas(max(20, self.app.size.width - 3))  # the box has no width before it is shown
-        ledger_checks = [result for result in ledgers(snapshot.checks) if result.status != "skipped"]
+        ledger_checks = list_ledger_lines(snapshot)
         names = [f"Ledger of {result.target}" if len(snapshot.networks) > 1 else "Ledger" for result in ledger_checks]
         lines = [
             line
@@ -785,7 +786,8 @@ def _no_problems_text(snapshot: Snapshot, overview: Overview) -> str:
         if snapshot.unseen
         else ""
     )
-    return f"No problems.{checked}{unseen}"
+    is_known = all(line.facts.get("answer") != "unknown" for line in list_ledger_lines(snapshot))
+    return f"No problems{'' if is_known else ' in what could be examined'}.{checked}{unseen}"
 
 
 #: from this number on, checks of one kind that are ok share a row

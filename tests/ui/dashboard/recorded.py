@@ -30,8 +30,12 @@ def healthy() -> Snapshot:
     """A network that is well, with what its nodes say of their ledger."""
     snapshot = load(FILE)
     ledgers = (
-        LedgerFigures("east", "supplychain", "validator-1", height=120, peers=5, network="besu-two-clusters"),
-        LedgerFigures("west", "carrier", "member-carrier-1", height=119, peers=4, network="besu-two-clusters"),
+        LedgerFigures(
+            "east", "supplychain", "validator-1", height=120, peers=5, network="besu-two-clusters", block_age=4.0
+        ),
+        LedgerFigures(
+            "west", "carrier", "member-carrier-1", height=119, peers=4, network="besu-two-clusters", block_age=4.0
+        ),
     )
     return replace(snapshot, ledgers=ledgers)
 
