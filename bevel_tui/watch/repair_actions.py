@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.diagnosis.finding import bevel_tui_command
+from bevel_tui.diagnosis.relations.node_losses import judge_restart
 from bevel_tui.helm.release_records import SECRET_PREFIX
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.job_copies import CONTROLLER_LABELS, copy_job
@@ -84,7 +85,19 @@ def offer_actions(
             )
         )
     actions += _release_actions(snapshot, cluster_snapshot, kind, namespace, name, common, tools)
-    return tuple(actions)
+    return tuple(_apply_stop_rule(snapshot, action) for action in actions)
+
+
+def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
+    """Add to an action what the restart of its node means for the ledger."""
+    if action.kind == "restart-pod":
+        restart = judge_restart(snapshot, action.cluster, action.namespace, pod=action.name)
+    elif action.kind in {"rollback", "put-back"}:
+        restart = judge_restart(snapshot, action.cluster, action.namespace, release=action.name)
+    else:
+        return action
+    effect = restart.objection or f"{action.effect} {restart.pause}".rstrip()
+    return action.model_copy(update={"effect": effect, "objection": restart.objection})
 
 
 class _Tools:
@@ -238,6 +251,8 @@ async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> A
 
     Raises BevelError if the cluster cannot be used. Refusals of the cluster are in the result.
     """
+    if action.objection:
+        return ActionDone(ok=False, message=f"{action.objection} To do it anyway, run: {action.command}")
     kubeconfig = action.kubeconfig or kubeconfig
     client = await connect(action.context, kubeconfig)
     try:
