@@ -84,7 +84,7 @@ def test_removed_releases_with_keys_are_deployed_again() -> None:
     (found,) = findings(snapshot(created=("alpha", "beta"), installed=("alpha",), keys=("beta",)))
     assert found.remedy == "Deploy again to resume the deployment."
     assert found.severity == "error"
-    assert "plan --diff" in str(found.command)
+    assert "plan net --diff" in str(found.command)
 
 
 def test_a_deleted_key_of_a_running_release_is_restored() -> None:
