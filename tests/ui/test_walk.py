@@ -178,7 +178,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             ann = Operator(app, pilot)
             await ann.looks("found", "Your networks", network.name, "· block")
             await ann.presses("enter")
-            await ann.looks("blocks", "No problems", "Content" if size[0] >= 100 else "Restarts")
+            await ann.looks("blocks", "No problems", "Content", "Restarts")
             await ann.presses("c")
             await ann.looks("connection", "--connect-to ::127.")
             await ann.steps("escape", "escape")

@@ -143,7 +143,7 @@ class DashboardScreen(SourceScreen):
         self._followed, self._ledger = "", LedgerView()
         #: the checks of the rows, by key, with the number of checks that a row stands for
         self._listed_checks: dict[str | None, tuple[CheckResult, int]] = {}
-        self._nodes: dict[str | None, NodeRow] = {}
+        self._node_rows: dict[str | None, NodeRow] = {}
 
     def body(self) -> ComposeResult:
         yield NetworkMap()
@@ -261,9 +261,9 @@ class DashboardScreen(SourceScreen):
 
     def _show_nodes(self, snapshot: Snapshot, overview: Overview, *, is_healthy: bool) -> None:
         """Fill both tables of nodes. The cursor begins in that of a healthy network, and leaves it for the first problem."""
-        is_first = not self._nodes
+        is_first = not self._node_rows
         nodes = list(list_node_rows(snapshot, overview, self.source.diagnosis))
-        self._nodes = {node.key: node for node in nodes}
+        self._node_rows = {node.key: node for node in nodes}
         for table in self.query("#nodes, #node-table").results(Table):
             table.fill((node.key, _node_cells(node)) for node in nodes)
         table = self.query_one("#nodes", Table)
@@ -276,7 +276,7 @@ class DashboardScreen(SourceScreen):
     def _get_focused_node(self) -> NodeRow | None:
         table = self.focused
         is_of_nodes = isinstance(table, Table) and table.id in ("nodes", "node-table")
-        return self._nodes.get(table.selected_key) if isinstance(table, Table) and is_of_nodes else None
+        return self._node_rows.get(table.selected_key) if isinstance(table, Table) and is_of_nodes else None
 
     def _show_blocks(self) -> None:
         blocks = self.query_one("#blocks", Lines)
@@ -477,7 +477,7 @@ class DashboardScreen(SourceScreen):
         """The workload of the selected node, or the object of the selected finding."""
         ledger_node = self._get_focused_node()
         if ledger_node is None and not self.source.diagnosis.findings:
-            ledger_node = self._nodes.get(self.query_one("#nodes", Table).selected_key)
+            ledger_node = self._node_rows.get(self.query_one("#nodes", Table).selected_key)
         if ledger_node is not None:
             return ledger_node.workload
         node = self.query_one("#finding-tree", Findings).cursor_node

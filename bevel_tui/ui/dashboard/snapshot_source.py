@@ -127,7 +127,8 @@ class Source:
                     snapshot = self._with_pod_checks(observed_snapshot)
                     # the first diagnosis of a large network takes a second or two: handle keys first
                     snapshot, diagnosis = await asyncio.to_thread(self._diagnose, snapshot)
-                    self.has_undeployed_edits = await asyncio.to_thread(self._compare_preset, watch.networks())
+                    if self._preset is not None:
+                        self.has_undeployed_edits = await asyncio.to_thread(self._compare_preset, watch.networks())
                     self._store_snapshot(snapshot, diagnosis)
         except BevelError as error:
             self.problem = error
