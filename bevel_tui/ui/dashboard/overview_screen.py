@@ -365,7 +365,7 @@ class DashboardScreen(SourceScreen):
         )
 
     def _show_tabs(self, findings: str, checks: str) -> None:
-        names = (findings, checks, *_TITLES[2:])
+        names = (findings, checks, "Links" if self.has_class("-narrow") else _TITLES[2], *_TITLES[3:])
         self._names = names
         self.query_one("#below", TabbedBox).show_tabs(names, _TABS.index(self._tab))
 
