@@ -40,7 +40,7 @@ def add_stated_variables(network: Network, steps: Iterable[Step]) -> list[Step]:
 
 def _read_stated(network: Network, cluster: str, role: Role) -> Stated:
     places = (network.pods.roles.get(role), network.cluster(cluster).pods.roles.get(role))
-    return {name: value for place in places if place is not None for name, value in getattr(place, "env", {}).items()}
+    return {name: value for place in places if place is not None for name, value in place.env.items()}
 
 
 def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step]:

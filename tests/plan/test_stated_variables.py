@@ -55,3 +55,18 @@ def test_bad_variables_are_refused(env):
         build(make_chaincodes(env))
     assert refusal.value.code == Code.PRESET_INVALID
     assert [detail for detail in refusal.value.details if "env" in detail] == list(refusal.value.details)
+
+
+def test_only_the_main_container_of_a_role_gets_them():
+    def state(**env):
+        return {"roles": {"peer": {"env": env}}}
+
+    network = make_network(cluster={"pods": state(KEY={"file": "key"})}, pods=state(KEY={"env": "KEY"}, TIMEOUT="90s"))
+    assert find_variable(network, "TIMEOUT") == {"peer0": "90s"}
+    secrets = {step.data for step in build(network).steps if isinstance(step, SecretStep) and step.name == "peer0-env"}
+    assert secrets == {(("peer0.KEY", SecretValue(file="key")),)}
+
+
+def test_a_chaincode_overrides_its_role():
+    network = make_chaincodes({"MODE": "own"}, {"MODE": "shared"})
+    assert find_variable(network, "MODE") == {"asset-1": "own", "other-1": "shared"}
