@@ -11,7 +11,9 @@ from pathlib import Path
 import bevel_tui
 
 PACKAGE = Path(bevel_tui.__file__).parent
-NAMED = re.compile("fabric|besu|(?<!no-)quorum|indy|corda|cenm|substrate|tessera|ethereum", re.IGNORECASE)
+NAMED = re.compile("fabric|besu|goquorum|indy|corda|cenm|substrate|tessera|ethereum", re.IGNORECASE)
+#: a quorum is also a part of every consensus, so only these forms name the platform
+QUORUM_TEXT, QUORUM_NAME = re.compile(r"quorum\b.*"), re.compile(r"platforms\.quorum\b|quorum_(settings|roles)")
 
 
 def words(node):
@@ -43,10 +45,17 @@ def explained(tree):
                     yield from ast.walk(keyword.value)
 
 
+def is_platform_word(node):
+    text = words(node)
+    return NAMED.search(text) or (
+        QUORUM_TEXT.fullmatch(text) if isinstance(node, ast.Constant) else QUORUM_NAME.search(text)
+    )
+
+
 def names_a_platform(path):
     tree = ast.parse(path.read_text())
     left_out = {id(node) for node in explained(tree)}
-    return any(id(node) not in left_out and NAMED.search(words(node)) for node in ast.walk(tree))
+    return any(id(node) not in left_out and is_platform_word(node) for node in ast.walk(tree))
 
 
 def test_no_module_outside_platforms_names_one():
