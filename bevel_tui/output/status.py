@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import json
 
+from bevel_tui.diagnosis.relations.node_losses import list_node_losses
 from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
 from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
@@ -28,6 +29,9 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: object = (
             continue
         paper.line("Network ", (name, "bold"), f" ({platform})")
         ledger_line(paper, [result for result in works if result.target == name])
+        for network in snapshot.networks:
+            for loss in list_node_losses(snapshot, network) if network.name == name else ():
+                paper.line(("Risk", "bold"), "    ", str(loss), hang=8)
     if not found.networks:
         paper.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
     rows = [row for cluster in found.clusters for row in cluster.organizations]
@@ -56,10 +60,20 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: object = (
 
 
 def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot = _NONE) -> str:
-    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `corrections`, and the number of `problems`."""
+    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `fatal_losses`, `corrections`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
+    document["fatal_losses"] = [
+        {
+            "network": network.name,
+            "cluster": loss.host.cluster,
+            "node": loss.host.name,
+            "stops": [service.name for service in loss.services],
+        }
+        for network in snapshot.networks
+        for loss in list_node_losses(snapshot, network)
+    ]
     document["corrections"] = [
         {"network": network, "name": name, "security": is_security}
         for network, corrections in _list_corrections(snapshot).items()
