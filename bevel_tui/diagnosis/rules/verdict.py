@@ -24,12 +24,12 @@ from bevel_tui.diagnosis.relations.partitions import (
 )
 from bevel_tui.diagnosis.rules.not_yet_created import at_work, is_stopped
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
-from bevel_tui.reachability.ledger_check_verdict import WORKS
-from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 Answer = Literal["yes", "no", "unknown"]
+#: ids of checks
+WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
 #: the most nodes that a sentence names
 _NAMED = 3
 
