@@ -8,6 +8,7 @@ from dataclasses import replace
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.deploy.admission.first_run import check_first_run
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
 from bevel_tui.deploy.admission.quotas import check_quotas
@@ -50,7 +51,8 @@ async def _review_cluster(ctx: RunContext, access: Access, releases: Sequence[Pl
     try:
         obstacles = await check_volumes(access, steps, ctx.former_steps)
         if ctx.network.probe.admission:
-            return obstacles + await _review_namespaces(access, releases)
+            obstacles += await _review_namespaces(access, releases)
+            return obstacles + await check_first_run(access, ctx.network, releases)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
     # volumes that no class provisions may exist for the claims
