@@ -27,7 +27,7 @@ from bevel_tui.platforms.names_and_ports import p2p_range
 from bevel_tui.records.effects import Effect, Kind, format_value
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import format_path
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 #: `Effect.code` of all effects in this module
 UNAPPLIED = "change-not-applied"
@@ -125,6 +125,8 @@ def _ignores(former: Step, step: Step) -> bool:
 
 def _reads_once(step: Step, change: ChangedField) -> bool:
     """A closed organization's CA sets its passwords whenever it starts."""
+    if isinstance(step, SecretStep):
+        return bool(step.fixed_reason)
     return isinstance(step, ReleaseStep) and not (change.key == _CA_ADMIN and step.is_closed)
 
 

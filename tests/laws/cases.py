@@ -216,7 +216,7 @@ BESU_CASES = [
     Case("platform.account_password", {"env": "A"}, REFUSED),
     Case("platform.account_password", ..., REFUSED, given=PASSWORD),
     Case("platform.account_password", {"env": "B"}, REFUSED, given=(*PASSWORD, *OPEN)),
-    Case("platform.account_password", {"env": "B"}, REFUSED_BY_CLUSTER, given=PASSWORD),
+    Case("platform.account_password", {"env": "B"}, REFUSED, given=PASSWORD),
     Case("gateway.edition", "edge-stack", Seen("Service", "edge-stack"), apart=True),
     Case("gateway.p2p_ports", "16010-16050", REFUSED),
     Case("gateway.p2p_ports", "15010-15020", RUN_ONLY),
