@@ -15,10 +15,9 @@ from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.state_labels import few, glyph, plural, style, word
 
 JSON_VERSION = 1
-_NONE = Snapshot(0.0)
 
 
-def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: object = (), snapshot: Snapshot = _NONE) -> None:
+def text(paper: Paper, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> None:
     """The verdict on each ledger, then a block for each cluster with a row for each organization. The last line counts the problems."""
     works = list_ledger_lines(snapshot)
     for name, platform in zip(found.networks, found.platforms, strict=True):
@@ -59,7 +58,7 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, checks: object = (
         paper.line("No problem found.")
 
 
-def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot = _NONE) -> str:
+def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
     """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `fatal_losses`, `corrections`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
