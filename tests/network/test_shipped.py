@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network import shipped
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.load import load, parse
 
 
 def test_preset_description_is_the_first_comment_sentence() -> None:
@@ -25,3 +27,12 @@ def test_what_is_not_shipped_is_told_of_by_nobody() -> None:
     with pytest.raises(KeyError):
         shipped.about("no-such-preset")
     assert shipped.read("no-such-preset") is None
+
+
+@pytest.mark.parametrize("name", ["besu-one-cluster", "besu-consortium", "fabric-multi-orderer"])
+def test_running_networks_keep_the_block_settings_they_have(name: str) -> None:
+    earlier = resolve_defaults(parse(shipped.remove_new_settings(shipped.read(name).decode())))
+    new = resolve_defaults(load(name))
+    assert new.platform != earlier.platform
+    assert resolve_defaults(load(name), earlier).platform == earlier.platform
+    assert resolve_defaults(load(name), new).platform == new.platform
