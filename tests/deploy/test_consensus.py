@@ -11,6 +11,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
+from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import behaviours
 from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef
 
@@ -36,6 +37,10 @@ class Orderers:
             for name in NAMES
         )  # fmt: skip
         world.plan = type(world.plan)((NamespaceStep(id="east/alpha", cluster="east", namespace="alpha"), *self.steps))
+        document = world.network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+        alpha = {"name": "alpha", "cluster": "east", "namespace": "alpha", "fabric": {"orderers": 3}}
+        fabric = {"platform": {"type": "fabric"}, "gateway": {"type": "haproxy"}, "organizations": [alpha]}
+        world.network = Network.model_validate({"apiVersion": "bevel-tui/v1", "kind": "Network", **document, **fabric})
         self._run = world.helm._run
         world.helm._run = self.run
 
@@ -47,7 +52,8 @@ class Orderers:
         owner = {"kind": "StatefulSet", "name": name, "controller": True}
         meta = {"name": f"{name}-0", "namespace": "alpha", "ownerReferences": [owner]}
         spec = {"containers": [{"name": "fabric-orderer"}, {"name": "grpc-web"}]}
-        cluster.put({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": spec, "status": {"phase": "Running"}})
+        status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+        cluster.put({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": spec, "status": status})
         cluster.status("StatefulSet", "alpha", name, readyReplicas=1)
         log = f"alpha/{name}-0/fabric-orderer"
         cluster.log[log] = ("starting",)
@@ -61,6 +67,10 @@ class Orderers:
         assert (await self.world.run())[-1].exit_code == 0
         await asyncio.sleep(self.seconds + 1)
         self.world.helm.spans.clear()
+
+    def take_down(self, name: str) -> None:
+        self.world.clusters["east"].remove("v1", "Pod", "alpha", f"fabric-orderernode-{name}-0")
+        self.world.clusters["east"].status("StatefulSet", "alpha", f"fabric-orderernode-{name}", readyReplicas=0)
 
     def change(self) -> None:
         for step in self.steps:
@@ -99,15 +109,27 @@ async def test_an_orderer_that_does_not_rejoin_keeps_the_others_running(world: A
     assert [ended[f"east/alpha/{name}"] for name in NAMES] == ["timed-out", "skipped", "skipped"]
 
 
-async def test_orderers_that_are_down_are_changed_together(world: Any) -> None:
+async def test_orderers_that_are_down_change_first_and_together(world: Any) -> None:
     """Otherwise the first one would wait for a majority that the others' mistake keeps away."""
     orderers = Orderers(world, seconds=0.0)
     await orderers.installed()
     for name in NAMES[1:]:
-        world.clusters["east"].status("StatefulSet", "alpha", f"fabric-orderernode-{name}", readyReplicas=0)
+        orderers.take_down(name)
     orderers.change()
     assert (await world.run())[-1].exit_code == 0
-    assert len({began for _, began, _ in spans(world)}) == 1
+    first, second, last = spans(world)
+    assert first[1] == second[1] < last[1] and last[0].endswith("orderer1")
+
+
+async def test_no_orderer_stops_while_another_stays_down(world: Any) -> None:
+    orderers = Orderers(world)
+    await orderers.installed()
+    orderers.take_down("orderer3")
+    world.plan = world.plan.changed("east/alpha/orderer1", values={"level": "debug"})
+    events = await world.run()
+    (ended,) = (event for event in events if event.type == "step-finished" and event.step == "east/alpha/orderer1")
+    assert ended.outcome == "failed" and "orderer3 of alpha is down" in ended.reason
+    assert spans(world) == []
 
 
 def test_the_sandbox_says_what_the_engine_looks_for() -> None:
