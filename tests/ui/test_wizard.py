@@ -264,7 +264,7 @@ async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.Monkey
         assert here(pilot) == "review"
         answers = app.screen.query_one("#answers", OptionList)
         answers.focus()
-        answers.highlighted = 5
+        answers.highlighted = answers.get_option_index("problem-0")
         await press(pilot, "enter")
         assert here(pilot) == "gateway"
         assert app.focused is not None and app.focused.id == "field-clusters-0-domain"

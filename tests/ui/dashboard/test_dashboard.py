@@ -202,6 +202,7 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
 async def test_changes_update_the_timeline_and_keep_the_cursor(snapshot: Compare) -> None:
     played = Played(healthy())
     async with dashboard(played) as (pilot, source):
+        pilot.app.screen.query_one(NetworkMap).focus()
         await pilot.press("down", "down", "down", "down")
         played.queue.put_nowait(image_gone())
         await drawn(pilot, source, 2)
