@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -19,6 +20,8 @@ from bevel_tui.cli import cli
 from bevel_tui.records.errors import ExitCode
 
 DOCS = Path(__file__).parents[1] / "docs"
+#: an option of at least so many commands is described once
+COMMON = 4
 Entry = tuple[str, click.Command, click.Context]
 
 
@@ -52,6 +55,9 @@ def about(command: click.Command) -> list[str]:
 def markdown() -> str:
     """docs/commands.md."""
     lines = ["# Commands", "", "Generated from the command definitions by `tools/commands.py`.", ""]
+    counts = Counter(row for _, command, ctx in commands() for row in options(command, ctx))
+    common = [row for row, count in counts.items() if count >= COMMON]
+    lines += ["## Common options", "", *_make_table(common)]
     for path, command, ctx in commands():
         usage = " ".join(command.collect_usage_pieces(ctx))
         lines += [f"## {path}", "", "```text", f"{path} {usage}", "```", ""]
@@ -59,11 +65,15 @@ def markdown() -> str:
             kept = paragraph.startswith("\b")
             lines += ["```text", paragraph.removeprefix("\b").strip("\n"), "```", ""] if kept else [paragraph, ""]
         rows = list(options(command, ctx))
-        if rows:
-            lines += ["| option | meaning |", "|---|---|"]
-            lines += [f"| `{_cell(flag)}` | {_cell(meaning)} |" for flag, meaning in rows]
-            lines.append("")
+        lines += _make_table([row for row in rows if row not in common])
+        if shared := [f"`{re.search(r'--[a-z-]+', flag)[0]}`" for flag, meaning in rows if (flag, meaning) in common]:
+            lines += [f"Common options: {', '.join(shared)}.", ""]
     return "\n".join(lines)
+
+
+def _make_table(rows: list[tuple[str, str]]) -> list[str]:
+    cells = [f"| `{_cell(flag)}` | {_cell(meaning)} |" for flag, meaning in rows]
+    return ["| option | meaning |", "|---|---|", *cells, ""] if rows else []
 
 
 def _cell(text: str) -> str:
@@ -104,7 +114,7 @@ def _roff(text: str) -> str:
     return "\\&" + escaped if escaped.startswith((".", "'")) else escaped
 
 
-PAGES = {"commands.md": markdown, "bevel-tui.1": man}
+PAGES = {"reference/commands.md": markdown, "bevel-tui.1": man}
 
 
 def main() -> None:

@@ -38,7 +38,7 @@ from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.version_facts import describe_maintenance
-from bevel_tui.records.effects import GENESIS, Effect
+from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
@@ -248,7 +248,11 @@ async def _list_changes(run: Run, ctx: RunContext) -> list[Change]:
         )
         for name, organizations in list_forgotten_clusters(run).items()
     ]
-    all_changes = _add_obstacles(all_changes, await find_obstacles(ctx))
+    obstacles = await find_obstacles(ctx)
+    run.history.effects += tuple(
+        make_effect(each.code, each.cluster, str(each).rstrip("."), "warning") for each in obstacles if not each.is_certain
+    )
+    all_changes = _add_obstacles(all_changes, obstacles)
     return all_changes + [_removal_change(run, step) for step in ctx.schedule.removals]
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 import xml.etree.ElementTree as ET
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from html import escape
 from pathlib import Path
 
@@ -70,6 +70,20 @@ def svg(segments: Iterable[Segment], width: int, height: int, title: str) -> str
             "</svg>\n",
         ]
     )
+
+
+def animate(frames: Sequence[str], seconds: int) -> str:
+    """One SVG that shows these results of `svg` in turn. A viewer without animations shows the first one."""
+    head, count = frames[0].partition("\n")[0], len(frames)
+    groups = []
+    for number, frame in enumerate(frames):
+        values = ";".join("inline" if index == number else "none" for index in range(count))
+        timing = (
+            f'<animate attributeName="display" values="{values}" dur="{seconds * count}s" repeatCount="indefinite"/>'
+        )
+        content = frame.partition("\n")[2].removesuffix("</svg>\n")
+        groups.append(f'<g display="{"none" if number else "inline"}">{timing}\n{content}</g>')
+    return "\n".join([head, *groups, "</svg>\n"])
 
 
 def _look(style: Style) -> tuple[str, str, str]:

@@ -84,13 +84,17 @@ def _printed(app: App[Any]) -> Console:
     return console
 
 
+def draw_picture(app: App[Any], title: str) -> str:
+    """What is shown, as an SVG."""
+    return pictures.svg(_printed(app)._record_buffer, *app.size, title)
+
+
 def keep_picture(app: App[Any], name: str) -> None:
     """Write what is shown as an SVG, if BEVEL_TUI_PICTURES names a folder."""
     if folder := os.environ.get("BEVEL_TUI_PICTURES"):
         width, height = app.size
         Path(folder).mkdir(parents=True, exist_ok=True)
-        made = pictures.svg(_printed(app)._record_buffer, width, height, name)
-        (Path(folder) / f"{name}-{width}x{height}.svg").write_text(made)
+        (Path(folder) / f"{name}-{width}x{height}.svg").write_text(draw_picture(app, name))
 
 
 def compare(pilot: Pilot[Any], name: str) -> None:
@@ -104,8 +108,7 @@ def compare(pilot: Pilot[Any], name: str) -> None:
         FOLDER.mkdir(exist_ok=True)
         path.write_text(shown)
         if path.stem in pictures.SHOWN:
-            title = app.screen.title or name
-            made = pictures.svg(_printed(app)._record_buffer, width, height, title)
+            made = draw_picture(app, app.screen.title or name)
             pictures.FOLDER.mkdir(exist_ok=True)
             (pictures.FOLDER / f"{path.stem}.svg").write_text(made)
         return

@@ -29,6 +29,9 @@ async def confirm_effects(
         preview = await api.preview(network, options)
         for line in list_effect_lines(preview):
             paper.line(f"  {line}")
+        for change in preview.changes:
+            if change.obstacle:
+                paper.line(f"  {change.cause}")
         judge_changes(preview.changes, exit_code=False)
         notes = (*notes, *preview.notes)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)

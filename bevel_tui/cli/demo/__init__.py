@@ -14,6 +14,7 @@ from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.ui.demo import DemoApp
 
 #: each cluster has half of the validators, so the ledger stops without the link
 PRESET = """
@@ -31,6 +32,8 @@ organizations:
 """
 #: simulated time runs faster, so that the demo takes about a minute
 SPEED = 5.0
+#: seconds between two rounds of checks, so that the dashboard soon shows the recovery
+PROBE = 5.0
 
 
 @click.command(cls=help_format.Command)
@@ -44,46 +47,38 @@ def command(ctx: click.Context, /) -> None:
     Examples:
       bevel-tui demo
     """
+    from bevel_tui.cli.demo.in_lines import print_demo, print_next_steps
     from bevel_tui.network.load import parse
+    from bevel_tui.output.choose_renderer import results
 
     shrink_tls_buffers()
-    network = parse(PRESET)
-    if options.shows_screens():
-        ctx.exit(_show_screens(network))
-    from bevel_tui.cli.demo.in_lines import print_demo
+    if not options.shows_screens():
+        ctx.exit(asyncio.run(print_demo(parse(PRESET), SPEED)))
+    app = build_app(parse(PRESET))
+    with api.terminal_taken():
+        code = app.run()
+    print_next_steps(results())
+    ctx.exit(code or 0)
 
-    ctx.exit(asyncio.run(print_demo(network, SPEED)))
 
-
-def _show_screens(network: Network) -> int:
+def build_app(network: Network) -> DemoApp:
+    """The application with the demo's screens. Raises BevelError for invalid settings."""
     from bevel_tui import settings
-    from bevel_tui.cli.dashboard import PROBE, build_screen
-    from bevel_tui.cli.demo.in_lines import print_next_steps
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.dashboard import build_screen
     from bevel_tui.sandbox.practice import set_partition, simulate_clusters
     from bevel_tui.ui.demo import DemoApp
     from bevel_tui.ui.deployment.session import Deployment
 
-    deployment = Deployment(
-        network=network,
-        options=api.RunOptions(),
-        clusters=partial(simulate_clusters, speed=SPEED),
-        rehearsal=True,
-    )
-    chosen = settings.load()
-    app = DemoApp(
-        deployment,
+    clusters, chosen = partial(simulate_clusters, speed=SPEED), settings.load()
+    return DemoApp(
+        Deployment(network=network, options=api.RunOptions(), clusters=clusters, rehearsal=True),
         set_partition=lambda kubeconfig, is_cut: set_partition(kubeconfig, is_cut=is_cut),
-        build_dashboard=lambda network, kubeconfig: build_screen(
-            api.watch([network], kubeconfig=kubeconfig, probe=PROBE),
+        build_dashboard=lambda deployed, kubeconfig: build_screen(
+            api.watch([deployed], kubeconfig=kubeconfig, probe=PROBE),
             kubeconfig=kubeconfig,
-            network=network.name,
+            network=deployed.name,
             rehearsal=True,
         ),
         theme=chosen.theme,
         keymap=chosen.keymap,
     )
-    with api.terminal_taken():
-        code = app.run()
-    print_next_steps(results())
-    return code or 0

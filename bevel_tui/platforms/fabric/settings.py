@@ -191,7 +191,7 @@ class Chaincode(Model):
     )
     repository: Repository | None = Field(None, description="Git repository that contains the source code.")
     external: ExternalChaincode | None = Field(
-        None, description="Settings for running the chaincode as a server (Fabric 2.5 only)."
+        None, description="Settings for running the chaincode as a server (Fabric 2.5 and later)."
     )
     env: Variables = Field(
         {},
