@@ -117,7 +117,7 @@ def secret_problem(reference: SecretRef) -> str | None:
 async def missing_charts(network: Network) -> tuple[str, ...]:
     """Charts of the plan that the Network's chart sources do not have, one sentence each.
 
-    Sources that the preset does not name (the default sources, stand-ins) are not checked.
+    Sources that the preset does not name (the default sources, placeholders) are not checked.
     """
     from bevel_tui.helm.chart_sources import ChartLocator
     from bevel_tui.records.errors import BevelError

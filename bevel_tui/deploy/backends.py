@@ -21,7 +21,7 @@ def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, 
     """Return the charts of a run.
 
     They come from the sources of the command line or the preset. Otherwise real clusters get the default sources, and
-    simulated clusters get cached charts or stand-ins. Raises BevelError(USAGE).
+    simulated clusters get cached charts or placeholders. Raises BevelError(USAGE).
     """
     return ReleaseCharts(
         manifests=manifests,

@@ -250,7 +250,9 @@ async def _list_changes(run: Run, ctx: RunContext) -> list[Change]:
     ]
     obstacles = await find_obstacles(ctx)
     run.history.effects += tuple(
-        make_effect(each.code, each.cluster, str(each).rstrip("."), "warning") for each in obstacles if not each.is_certain
+        make_effect(each.code, each.cluster, str(each).rstrip("."), "warning")
+        for each in obstacles
+        if not each.is_certain
     )
     all_changes = _add_obstacles(all_changes, obstacles)
     return all_changes + [_removal_change(run, step) for step in ctx.schedule.removals]

@@ -29,7 +29,7 @@ from bevel_tui.deploy.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.run_context import Checks, Handoffs, RunContext, Schedule, Tools
 from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.deploy.run_charts import report_stand_in_charts
+from bevel_tui.deploy.run_charts import report_placeholder_charts
 from bevel_tui.deploy.running.nodes import read_node_effects
 from bevel_tui.deploy.single_node_clusters import lift_budgets
 from bevel_tui.kube.client import ApiError
@@ -50,7 +50,7 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     ctx.decisions = await decide_steps(ctx, observe_clusters(run))
     await _judge_decisions(run, ctx)
     await _read_pending_checks(run, ctx)
-    report_stand_in_charts(ctx)
+    report_placeholder_charts(ctx)
     loss_gate.enforce(run.history.verdicts)
     await review_permissions(ctx, ctx.decisions)
     await external_dns_credentials.refuse(ctx)

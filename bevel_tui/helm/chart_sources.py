@@ -83,7 +83,7 @@ def parse(value: str) -> ChartSource:
 def choose(*, override: ChartSource | None, preset: ChartSource | None, simulated: bool) -> Choice:
     """Select the source from the command line, else from the preset, else by default.
 
-    The default for a simulated cluster is a stand-in. Otherwise it is Bevel's release, or the makers of a gateway.
+    The default for a simulated cluster is a placeholder. Otherwise it is Bevel's release, or the makers of a gateway.
     """
     return override or preset or ("stand-in" if simulated else "public")
 

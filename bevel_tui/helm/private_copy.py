@@ -71,7 +71,7 @@ class PreparedChart:
     source: str
     version: str
     name: str
-    stand_in: bool = False
+    is_placeholder: bool = False
 
 
 def prepare(
@@ -92,7 +92,7 @@ def prepare(
     handle = os.open(archive, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
     with os.fdopen(handle, "wb") as out:
         out.write(pack(tree, chart.name))
-    return PreparedChart(archive, chart.digest, chart.source, chart.version, chart.name, chart.stand_in)
+    return PreparedChart(archive, chart.digest, chart.source, chart.version, chart.name, chart.is_placeholder)
 
 
 def corrected_content(chart: SourceChart, patches: Sequence[str]) -> Tree:
@@ -104,5 +104,5 @@ def corrected_content(chart: SourceChart, patches: Sequence[str]) -> Tree:
         tree = default_digits(normalise(chart.tree))
     except ValueError as error:
         raise BevelError(Code.CHART_RENDER, f"Chart {chart.name} {chart.version} of {chart.source}: {error}") from None
-    is_generated = chart.stand_in or chart.source == "own"  # from manifests that have the changes already
+    is_generated = chart.is_placeholder or chart.source == "own"  # from manifests that have the changes already
     return apply_patches(tree, patches) if patches and not is_generated else tree

@@ -31,7 +31,7 @@ class Located:
     digest: str
     source: str
     version: str
-    stand_in: bool = False
+    is_placeholder: bool = False
 
 
 class ReleaseCharts:
@@ -39,7 +39,7 @@ class ReleaseCharts:
 
     `ledger` and `gateways` are the sources from the command line, `preset` those from the preset. `simulated` says for
     each cluster, by name, whether it is simulated. `manifests` returns the manifests that a step's chart renders, in
-    reduced form (`plan.chart_manifests`). `stand_ins` requests placeholders for all releases; clusters that are not
+    reduced form (`plan.chart_manifests`). `placeholders` requests placeholders for all releases; clusters that are not
     simulated refuse them.
     """
 
@@ -51,7 +51,7 @@ class ReleaseCharts:
         ledger: ChartSource | None = None,
         gateways: ChartSource | None = None,
         preset: Charts | None = None,
-        stand_ins: bool = False,
+        placeholders: bool = False,
         locator: ChartLocator | None = None,
     ) -> None:
         self._manifests = manifests
@@ -61,22 +61,27 @@ class ReleaseCharts:
             "ledger": preset.ledger if preset is not None else None,
             "gateways": preset.gateways if preset is not None else None,
         }
-        self._stand_ins = stand_ins
+        self._placeholders = placeholders
         self._locator = locator or ChartLocator()
-        self._keeps_stand_ins = False
+        self._keeps_placeholders = False
         self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}
 
     def report_to(self, report: Callable[[str], None]) -> None:
         """Send the progress of downloads to `report`, as sentences."""
         self._locator.report = report
 
-    def keep_stand_ins(self) -> None:
+    def keep_placeholders(self) -> None:
         """Use placeholder charts on simulated clusters even if Bevel's charts are cached."""
-        self._keeps_stand_ins = True
+        self._keeps_placeholders = True
 
     def uses_cache(self, step: ReleaseStep) -> bool:
         """Whether a release on a simulated cluster gets Bevel's cached chart in place of a placeholder."""
-        if step.origin != "ledger" or self._stand_ins or self._keeps_stand_ins or self._choose(step) != "stand-in":
+        if (
+            step.origin != "ledger"
+            or self._placeholders
+            or self._keeps_placeholders
+            or self._choose(step) != "stand-in"
+        ):
             return False
         return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
 
@@ -88,7 +93,7 @@ class ReleaseCharts:
         """Return the chart of a release. Raises BevelError: CHART_MISSING, CHART_DIFFERS, STAND_IN_REFUSED."""
         if step.origin == "own":
             return chart_of(step.chart, step.chart_version, self._manifests(step), origin="own")
-        choice: Choice = "stand-in" if self._stand_ins else self._choose(step)
+        choice: Choice = "stand-in" if self._placeholders else self._choose(step)
         if self.uses_cache(step):
             choice = "public"
         if choice != "stand-in":
@@ -104,7 +109,7 @@ class ReleaseCharts:
     async def locate(self, step: ReleaseStep) -> Located:
         """Find the chart of a release. Raises the same errors as `chart`."""
         chart = await self.chart(step)
-        return Located(chart.digest, chart.source, chart.version, chart.stand_in)
+        return Located(chart.digest, chart.source, chart.version, chart.is_placeholder)
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
         """Write a private archive into `folder` (mode 0700), patched and with `files` in place. Return its path.
@@ -118,7 +123,7 @@ class ReleaseCharts:
     async def digest_patched(self, step: ReleaseStep) -> str:
         """Return the digest of a chart with its patches. Raises the same errors as `prepare`."""
         chart = await self.chart(step)
-        if chart.stand_in or step.origin == "own" or not step.patches:
+        if chart.is_placeholder or step.origin == "own" or not step.patches:
             return chart.digest
         key = (chart.digest, step.patches)
         if key not in self._patched_digests:

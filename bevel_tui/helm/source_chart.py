@@ -16,4 +16,4 @@ class SourceChart:
     tree: Tree
     source: str
     digest: str
-    stand_in: bool = False
+    is_placeholder: bool = False

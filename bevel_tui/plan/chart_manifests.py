@@ -1,6 +1,6 @@
 """Objects that a planned release's chart renders, and behaviour of its pods.
 
-Both come from the platform or gateway module that planned the release. Stand-in charts, the sandbox and `expects` use
+Both come from the platform or gateway module that planned the release. Placeholder charts, the sandbox and `expects` use
 this module, so that they always agree.
 """
 

@@ -25,7 +25,7 @@ _HOST, _ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
 
 
 def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep:
-    """Return the release with pods that avoid the Kubernetes nodes and zones of their stand-ins."""
+    """Return the release with pods that avoid the Kubernetes nodes and zones of their replicas."""
     labels = {SERVER_LABEL: step.release} if role == "chaincode" else {NODE_ROLE: role}
     selector = {"labelSelector": {"matchLabels": labels}}
     term = {**selector, **({"namespaceSelector": {}} if is_voter else {})}

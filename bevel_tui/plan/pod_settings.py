@@ -97,7 +97,7 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
 
 
 def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role, kinds: Container[str]) -> ReleaseStep:
-    """Spread the pods that have stand-ins. A gateway that is a DaemonSet runs on every Kubernetes node already."""
+    """Spread the pods that can replace each other. A gateway that is a DaemonSet runs on every Kubernetes node already."""
     defaults = platform(network.platform.type).pod_defaults
     is_replicated_gateway = step.id == gateway_ready_id(step.cluster) and "Deployment" in kinds
     if defaults is None or not network.has_current_defaults or not (role in _SPREAD_ROLES or is_replicated_gateway):

@@ -36,6 +36,10 @@ class PlatformSettings(Model):
 
     type: str
 
+    def read_version(self) -> str:
+        """The version of the nodes. Empty for a platform without one."""
+        return str(self.__dict__.get("version", ""))
+
     def choose_probe_image(self, network: Network) -> str | None:
         """The image that replaces the default of `Probe.image`. It has sh, curl, jq, openssl and tar."""
         return None

@@ -149,7 +149,7 @@ def _pattern(workload: str) -> str:
 class ChartFile:
     """The content of a chart file from a handoff, as a placeholder in a manifest.
 
-    The content is unknown during planning, so stand-in charts use ``.Files.Get`` like the real ones.
+    The content is unknown during planning, so placeholder charts use ``.Files.Get`` like the real ones.
     """
 
     path: str

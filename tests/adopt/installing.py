@@ -121,7 +121,7 @@ class Person:
         if self.flux:
             origin = {"helm.toolkit.fluxcd.io/name": step.release, "helm.toolkit.fluxcd.io/namespace": step.namespace}
             chart = chart_of(step.chart, step.chart_version, [_labelled(one, origin) for one in manifests(whole)])
-        if chart.stand_in:
+        if chart.is_placeholder:
             chart = replace(chart, tree={**chart.tree, "values.yaml": dump_yaml(DEFAULTS.get(step.chart, {}))})
         prepared = prepare(chart, folder, files=files)
         outcome = await driver.run(

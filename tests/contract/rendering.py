@@ -79,14 +79,14 @@ def from_bevels_charts(helm: Path, root: Path, steps: Sequence[ReleaseStep], fol
         return list(pool.map(lambda chart, step, own: render(helm, chart, step, own), charts, steps, folders))
 
 
-def from_stand_ins(helm: Path, steps: Sequence[ReleaseStep], folder: Path) -> list[Objects]:
+def from_placeholders(helm: Path, steps: Sequence[ReleaseStep], folder: Path) -> list[Objects]:
     """The objects of each release. One Helm process renders all: each release is a dependency of one chart."""
     chart = folder / "all"
     _write(chart, {"Chart.yaml": b"apiVersion: v2\nname: all\nversion: 1.0.0\n"})
     for number, step in enumerate(steps):
         made = manifests(replace(step, values=resolved(step.values)))
-        stand_in = chart_of(f"r{number}", step.chart_version, made)
-        _write(chart / "charts" / f"r{number}", {**stand_in.tree, **handed_over(step)})
+        placeholder = chart_of(f"r{number}", step.chart_version, made)
+        _write(chart / "charts" / f"r{number}", {**placeholder.tree, **handed_over(step)})
     found: list[Objects] = [[] for _ in steps]
     for part in re.split(r"^---\n# Source: all/charts/r", _template(helm, "all", chart, folder), flags=re.MULTILINE)[
         1:

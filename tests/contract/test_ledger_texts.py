@@ -26,7 +26,7 @@ from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep
 from tests.contract.ledger_ranges import RANGES
-from tests.contract.rendering import from_bevels_charts, from_stand_ins
+from tests.contract.rendering import from_bevels_charts, from_placeholders
 from tests.tools import binaries
 
 
@@ -54,7 +54,7 @@ def texts(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         if isinstance(step, ReleaseStep) and step.origin == "ledger"
     }
     if request.param == "stand-ins":
-        rendered = from_stand_ins(helm, list(steps.values()), folder)
+        rendered = from_placeholders(helm, list(steps.values()), folder)
     elif "BEVEL_CHARTS" in os.environ:
         rendered = from_bevels_charts(helm, Path(os.environ["BEVEL_CHARTS"]), list(steps.values()), folder)
     else:

@@ -547,10 +547,10 @@ class MemoryCharts:
     def __init__(self) -> None:
         self.digests: dict[str, str] = {}
         self.prepared: list[tuple[str, dict[str, bytes]]] = []
-        self.stand_in = True
+        self.is_placeholder = True
 
     async def locate(self, step: ReleaseStep) -> Located:
-        return Located(self.digests.get(step.chart, "sha256:1"), "memory", step.chart_version, self.stand_in)
+        return Located(self.digests.get(step.chart, "sha256:1"), "memory", step.chart_version, self.is_placeholder)
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
         assert folder.stat().st_mode & 0o777 == 0o700

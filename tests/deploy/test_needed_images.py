@@ -19,7 +19,7 @@ PODS = {"mirror": MIRROR, "images": {"hyperledger/besu": "registry.example.test/
 
 @pytest.fixture(autouse=True)
 def placeholder_charts(monkeypatch: pytest.MonkeyPatch) -> None:
-    charts = ReleaseCharts(manifests=manifests, simulated={"east": True}, stand_ins=True)
+    charts = ReleaseCharts(manifests=manifests, simulated={"east": True}, placeholders=True)
     monkeypatch.setattr("bevel_tui.deploy.backends.choose_charts", lambda *_: charts)
 
 

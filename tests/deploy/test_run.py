@@ -645,7 +645,7 @@ async def test_a_reader_that_leaves_ends_the_run(world: Any) -> None:
 
 
 async def test_invalid_chart_is_reported_before_any_change(world: Any) -> None:
-    world.charts.stand_in = False
+    world.charts.is_placeholder = False
 
     async def refuse(operation: Any) -> str:
         raise BevelError(Code.CHART_RENDER, f"Chart of {operation.release} cannot be rendered: no such function")

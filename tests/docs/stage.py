@@ -147,7 +147,7 @@ class Stage:
             monkeypatch.setenv(name, value)
         monkeypatch.chdir(self.home)
         if arguments[0] == "export":
-            monkeypatch.setattr(api, "private_charts", stand_ins)  # Bevel's own are not on every machine
+            monkeypatch.setattr(api, "private_charts", placeholders)  # Bevel's own are not on every machine
         if arguments[0] == "doctor":
             arguments = [*arguments, "--offline"]  # it would ask this machine's resolvers, and download the charts
         try:
@@ -228,7 +228,7 @@ class Stage:
         return int(code[1])
 
 
-async def stand_ins(network: Network, options: object, **_: object) -> dict[str, Mapping[str, bytes]]:
+async def placeholders(network: Network, options: object, **_: object) -> dict[str, Mapping[str, bytes]]:
     """For `api.private_charts`: the charts that simulated clusters get."""
     plan = build(network)
     charts = ReleaseCharts(manifests=manifests, simulated={cluster.name: True for cluster in network.clusters})

@@ -14,7 +14,7 @@ from hypothesis import settings as hypothesis_settings
 from hypothesis import strategies as st
 
 from bevel_tui.helm.driver import HelmDriver, Operation
-from bevel_tui.helm.generated_charts import STAND_IN_ANNOTATION, chart_of, template
+from bevel_tui.helm.generated_charts import PLACEHOLDER_ANNOTATION, chart_of, template
 from bevel_tui.helm.private_copy import prepare
 from bevel_tui.helm.release_charts import ReleaseCharts
 from bevel_tui.helm.release_records import objects
@@ -66,7 +66,7 @@ async def rendered(driver: HelmDriver, chart: SourceChart, folder: Path, **files
 ODD = 'q " b \\ n \n t \t {{ .Values }} }} {{/* x */}} {{"{{"}} ünïcode ✓ 😀 \x7f \x85 \u2028 \ufeff # : - @ ~ null 0x1 | >'
 
 
-async def test_a_stand_in_renders_its_manifests_and_nothing_else(driver: HelmDriver, tmp_path: Path) -> None:
+async def test_a_placeholder_renders_its_manifests_and_nothing_else(driver: HelmDriver, tmp_path: Path) -> None:
     manifests = [
         config(**{"odd": ODD, "empty": "", "genesis": ChartFile("files/genesis"), "none": ChartFile("files/missing")}),
         {
@@ -87,8 +87,8 @@ async def test_a_stand_in_renders_its_manifests_and_nothing_else(driver: HelmDri
     about = read_metadata(chart.tree)
     assert (about["name"], about["version"]) == ("besu-node", "1.1.0")
     # as text: Helm wants strings in annotations
-    assert yaml.safe_load(chart.tree["Chart.yaml"])["annotations"] == {STAND_IN_ANNOTATION: "true"}
-    assert chart.stand_in and chart.source == "stand-in"
+    assert yaml.safe_load(chart.tree["Chart.yaml"])["annotations"] == {PLACEHOLDER_ANNOTATION: "true"}
+    assert chart.is_placeholder and chart.source == "stand-in"
 
 
 text = st.text(st.characters(codec="utf-8", exclude_characters="\ue000"), max_size=30)
@@ -125,11 +125,11 @@ def test_crds_come_first_only_where_the_chart_uses_them() -> None:
     mixed = chart_of("both", "1.0.0", [crd, thing], origin="own")
     (path,) = [path for path in mixed.tree if path.startswith("crds/")]
     assert json.loads(mixed.tree[path]) == crd, "crds/ holds no templates"
-    assert not mixed.stand_in and mixed.source == "own"
+    assert not mixed.is_placeholder and mixed.source == "own"
     assert b"stand-in" not in mixed.tree["Chart.yaml"]
 
 
-def test_stand_ins_are_deterministic_and_pinned_by_content() -> None:
+def test_placeholders_are_deterministic_and_pinned_by_content() -> None:
     one, two = chart_of("a", "1.0.0", [config(x="1")]), chart_of("a", "1.0.0", [config(x="2")])
     assert one == chart_of("a", "1.0.0", [config(x="1")])
     assert one.digest != two.digest
@@ -169,36 +169,36 @@ def source(tmp_path: Path) -> ChartSource:
     return ChartSource(path=str(tmp_path / "charts"))
 
 
-async def test_simulated_clusters_get_stand_ins(tmp_path: Path) -> None:
+async def test_simulated_clusters_get_placeholders(tmp_path: Path) -> None:
     some = charts()
     located = await some.locate(step())
-    assert located.stand_in and located.source == "stand-in"
+    assert located.is_placeholder and located.source == "stand-in"
     archive = await some.prepare(step(patches=("drop-ws-mapping",)), tmp_path, {"files/a": b"1"})
     assert "templates/000-configmap-rel.yaml" in read_archive(archive.read_bytes())
 
 
-async def test_with_charts_no_ledger_release_uses_a_stand_in(source: ChartSource) -> None:
+async def test_with_charts_no_ledger_release_uses_a_placeholder(source: ChartSource) -> None:
     some = charts(ledger=source)
     assert (await some.locate(step())).source == f"path:{source.path}"
-    assert (await some.locate(step("gateways"))).stand_in, "each of the two sources on its own"
+    assert (await some.locate(step("gateways"))).is_placeholder, "each of the two sources on its own"
 
 
 async def test_the_presets_sources_hold_too(source: ChartSource) -> None:
     some = charts(preset=Charts(gateways=source))
     assert (await some.locate(step("gateways"))).source.startswith("path:")
-    assert (await some.locate(step())).stand_in
+    assert (await some.locate(step())).is_placeholder
 
 
-async def test_our_own_charts_are_no_stand_ins() -> None:
+async def test_our_own_charts_are_no_placeholders() -> None:
     some = charts()
     for cluster in ("east", "real"):
         located = await some.locate(step("own", cluster))
-        assert (located.stand_in, located.source) == (False, "own")
+        assert (located.is_placeholder, located.source) == (False, "own")
 
 
-async def test_stand_ins_are_refused_where_clusters_are_real() -> None:
+async def test_placeholders_are_refused_where_clusters_are_real() -> None:
     with pytest.raises(BevelError) as caught:
-        await charts(stand_ins=True).locate(step(cluster="real"))
+        await charts(placeholders=True).locate(step(cluster="real"))
     assert caught.value.code is Code.STAND_IN_REFUSED
     assert "real" in caught.value.message
 

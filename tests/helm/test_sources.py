@@ -194,7 +194,7 @@ async def test_edge_stacks_crds_are_a_file_of_manifests(tmp_path: Path, locator:
     found = await locator.find("edge-stack-crds", "3.7.2", parse(str(tmp_path)))
     (path,) = [path for path in found.tree if path.startswith("templates/")]
     assert b'{{ "{{" }} braces }}' in found.tree[path]
-    assert not found.stand_in
+    assert not found.is_placeholder
     error = await missing(locator, "edge-stack-crds", "3.7.2", parse(str(tmp_path / "platforms")))
     assert "aes-crds.yaml" in error.details[0]
 

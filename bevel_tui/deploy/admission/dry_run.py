@@ -33,7 +33,7 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, get_name
 from bevel_tui.records.shell import kubectl
 
-STAND_IN = "default"
+TRIAL_NAMESPACE = "default"
 #: maximum number of parallel requests for a namespace
 _AT_ONCE = 8
 #: maximum number of objects that an obstacle names
@@ -118,7 +118,7 @@ class DryRun:
         for (code, _), denials in groups.items():
             if not planned:
                 yield self._describe(code, denials, self.namespace)
-            elif code not in ("QUOTA", "LIMIT"):  # these belong to the stand-in
+            elif code not in ("QUOTA", "LIMIT"):  # these belong to the trial namespace
                 obstacle = self._describe(code, denials, planned[0])
                 cause = (
                     f"{obstacle.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"

@@ -70,7 +70,7 @@ def _list_changing_steps(ctx: RunContext) -> Iterator[ReleaseStep]:
 
 def _is_placeholder(ctx: RunContext, step: ReleaseStep) -> bool:
     located = ctx.decisions[step.id].located
-    return located is None or located.stand_in
+    return located is None or located.is_placeholder
 
 
 def _describe_shape(step: ReleaseStep, sketch: tuple[Object, ...]) -> str:

@@ -60,7 +60,7 @@ async def _review_cluster(ctx: RunContext, access: Access, releases: Sequence[Pl
 
 
 async def _review_namespaces(access: Access, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    from bevel_tui.deploy.admission.dry_run import STAND_IN, DryRun  # it loads the knowledge of the diagnosis
+    from bevel_tui.deploy.admission.dry_run import TRIAL_NAMESPACE, DryRun  # it loads the knowledge of the diagnosis
 
     obstacles: list[Obstacle] = []
     missing = []
@@ -78,7 +78,7 @@ async def _review_namespaces(access: Access, releases: Sequence[PlannedRelease])
             if error.status != 403:
                 raise
     if missing:
-        dry_run = DryRun(access, STAND_IN)
+        dry_run = DryRun(access, TRIAL_NAMESPACE)
         await dry_run.try_releases(release for release in releases if release.step.namespace in missing)
         obstacles += dry_run.list_obstacles(missing)
     return obstacles

@@ -110,7 +110,7 @@ async def _apply_once(
             chart_version=located.version,
             chart_source=located.source,
             chart_digest=located.digest,
-            stand_in=located.stand_in,
+            stand_in=located.is_placeholder,
             driver=ctx.tools.driver.name,
             revision=outcome.revision,
         )

@@ -1,6 +1,6 @@
 """Test rendering: one release of every chart is rendered before any change, so that errors in charts are found early.
 
-Only the first release of each chart is rendered, because each needs a Helm process. Stand-ins are not rendered, because
+Only the first release of each chart is rendered, because each needs a Helm process. Placeholders are not rendered, because
 they are generated from the same values. A release is skipped if its values are only known during the run (addresses of
 gateways, output of Jobs).
 """
@@ -32,7 +32,7 @@ async def render_each_chart(ctx: RunContext) -> dict[str, str | None]:
             isinstance(step, ReleaseStep)
             and decision is not None
             and decision.located is not None
-            and not decision.located.stand_in
+            and not decision.located.is_placeholder
             and may_change(decision)
         ):
             first.setdefault(decision.located.digest, decision.form or step)

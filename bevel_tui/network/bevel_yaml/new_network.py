@@ -24,7 +24,7 @@ def use_current_defaults(imported: Imported) -> Imported:
     """Return the import with the defaults and the version of a new network, its mirror, and a note for each."""
     stated, notes = imported.network, list(imported.notes)
     network = _choose_version(stated)
-    version, former = (getattr(each.platform, "version", None) for each in (network, stated))
+    version, former = (each.platform.read_version() for each in (network, stated))
     if version != former:
         notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_PLACES}]
         text = f"the preset uses the maintained version {version}; to deploy {former}, set platform.version and defaults: 2024"
@@ -58,4 +58,4 @@ def _choose_version(stated: Network) -> Network:
 
 
 def _read_version(network: Network) -> tuple[int, ...]:
-    return parse_version(str(getattr(network.platform, "version", ""))) or ()
+    return parse_version(network.platform.read_version()) or ()

@@ -153,7 +153,7 @@ def common_patches(network: Network) -> tuple[str, ...]:
 
 
 def expected_objects(manifests: Sequence[Object]) -> tuple[Expected, ...]:
-    """The objects of a chart from its manifests, for plans and stand-ins."""
+    """The objects of a chart from its manifests, for plans and placeholders."""
     expected = []
     for manifest in manifests:
         metadata = manifest["metadata"]

@@ -83,7 +83,7 @@ def report_obstacle(network: Network, title: str, obstacle: Obstacle | None) -> 
     were deployed by others and run."""
     if obstacle is None:
         return
-    version, path = getattr(network.platform, "version", ""), ("platform", "version")
+    version, path = network.platform.read_version(), ("platform", "version")
     if has_own_charts(network):
         yield warning(
             CANNOT_START, path, f"with Bevel's own charts, nodes do not start with {title} {version}: {obstacle.reason}"

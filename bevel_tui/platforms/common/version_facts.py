@@ -30,10 +30,6 @@ def split_version(text: str) -> Version:
     return tuple(map(int, text.split(".")))
 
 
-def _read_tag(network: Network) -> str:
-    return str(getattr(network.platform, "version", ""))
-
-
 def has_releases(platform: str) -> bool:
     """Whether the file follows the releases of a platform."""
     return "maintained" in _load_facts().get(platform, {})
@@ -71,7 +67,7 @@ def read_programs() -> list[dict[str, Any]]:
 
 def describe_maintenance(network: Network) -> Iterator[str]:
     """A note if the makers no longer maintain the version of a resolved network."""
-    facts, tag = _load_facts().get(network.platform.type, {}), _read_tag(network)
+    facts, tag = _load_facts().get(network.platform.type, {}), network.platform.read_version()
     version, maintained = parse_version(tag), [split_version(text) for text in facts.get("maintained", ())]
     if version is None or not maintained:
         return

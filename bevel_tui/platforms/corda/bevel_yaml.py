@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, cast
 
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
@@ -254,7 +254,7 @@ def _write_notary(writing: Writing, index: int, release: NamedRelease) -> dict[s
         "name": release.name,
         "subject": names.legal_name(organization, release),
         "serviceName": names.service_name_of_notary(organization, release),
-        "validating": bool(getattr(writing.network.platform, "validating", True)),
+        "validating": cast("Corda | CordaEnterprise", writing.network.platform).validating,
         "type": "notary",
         **_write_ports(writing, index, release),
     }

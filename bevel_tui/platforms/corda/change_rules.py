@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import cast
 
 from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
+from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
 
@@ -15,7 +18,7 @@ PASSWORD = "password"  # noqa: S105
 def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """A password that is added or removed."""
     before, after = (
-        "not set" if getattr(network.platform, "password", None) is None else "set"
+        "not set" if cast("Corda | CordaEnterprise", network.platform).password is None else "set"
         for network in (past.applied, wanted)
     )
     if before != after:

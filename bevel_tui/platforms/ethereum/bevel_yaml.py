@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.supported_node_versions import find_obstacle
 from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.records import spelling_suggestions
 from bevel_tui.records.preset_problem import printable
@@ -228,13 +228,13 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
     """Write an organization's `type` and `services`."""
     network = writing.network
     organization = network.organizations[index]
-    kind, platform = network.platform.type, network.platform
+    kind = network.platform.type
     members, validators = writing.named(organization, "member"), writing.named(organization, "validator")
     if organization.subject and not members:
         writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
     if validators and index:
         writing.lose(("organizations", index, kind, "validators"), "Bevel's playbooks do not vote for these validators")
-    password = getattr(platform, "account_password", None)
+    password = read_settings(writing.network).account_password
     p2p = 30303 if kind == "besu" else 21000
     services: dict[str, Any] = {}
     if validators:

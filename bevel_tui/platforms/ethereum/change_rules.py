@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import Past
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
@@ -15,7 +15,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """A member can get or lose its Tessera only at its installation, because an install hook creates the keys. No node
     starts with a version that lacks the options of its chart."""
     applied = past.applied
-    old_manager, new_manager = (getattr(network.platform, "transaction_manager", None) for network in (applied, wanted))
+    old_manager, new_manager = (read_settings(network).transaction_manager for network in (applied, wanted))
     names_with_members = {o.name for o in applied.organizations if ethereum_roles(applied, o).members}
     if old_manager != new_manager and any(
         o.name in names_with_members for o in wanted.organizations if ethereum_roles(wanted, o).members
@@ -29,7 +29,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
             "the transaction manager's keys are created by a hook that runs only when a node is first installed: remove the members from "
             "the preset, deploy, and add them again",
         )
-    old_tag, new_tag = (str(getattr(network.platform, "version", "")) for network in (applied, wanted))
+    old_tag, new_tag = (network.platform.read_version() for network in (applied, wanted))
     obstacle = find_refusal(wanted)
     if obstacle is not None and (old_tag != new_tag or find_refusal(applied) is None):
         yield Effect("platform.version", old_tag, new_tag, "never", "", str(obstacle))

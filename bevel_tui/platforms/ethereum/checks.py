@@ -17,7 +17,7 @@ from bevel_tui.platforms.ethereum.consensus_limits import (
     longest_pause,
     quorum,
 )
-from bevel_tui.platforms.ethereum.names import NODE_CHARTS, ethereum_roles
+from bevel_tui.platforms.ethereum.names import NODE_CHARTS, ethereum_roles, read_settings
 from bevel_tui.platforms.ethereum.node_figures import describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -124,7 +124,7 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
 
 def _choose_timeout(network: Network) -> float:
     """Seconds within which the nodes must have a transaction."""
-    pause = 0.0 if getattr(network.platform, "consensus", "") == "raft" else longest_pause(network)
+    pause = 0.0 if read_settings(network).consensus == "raft" else longest_pause(network)
     return max(30.0, 2 * pause)
 
 
@@ -175,13 +175,13 @@ def _judge_upcheck(where: str, answer: str) -> AnswerVerdict | None:
 
 def _find_quorum(network: Network) -> int:
     """How many validators can begin a ledger from block 0. Only the founder's are in the genesis."""
-    consensus = str(getattr(network.platform, "consensus", ""))
+    consensus = read_settings(network).consensus
     return quorum(ethereum_roles(network, founder(network)).validators, consensus)
 
 
 def _describe_round_timers(network: Network) -> RoundTimers:
     """A new validator may miss a round before it logs a block."""
-    needed = quorum(count_validators(network), str(getattr(network.platform, "consensus", "")))
+    needed = quorum(count_validators(network), read_settings(network).consensus)
     return RoundTimers(needed, longest_pause(network) + REQUEST_TIMEOUT, "admit-validators")
 
 

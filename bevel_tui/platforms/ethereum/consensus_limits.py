@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.records.network import Network
 
@@ -52,7 +52,7 @@ def describe_cluster_loss(network: Network) -> Iterator[str]:
     if len(counts) < 2:
         return
     total = counts.total()
-    needed = quorum(total, str(getattr(network.platform, "consensus", "")))
+    needed = quorum(total, read_settings(network).consensus)
     critical = [f"{cluster} (it has {count})" for cluster, count in counts.items() if total - count < needed]
     fact = f"Blocks need {needed} of {total} validators, so the ledger"
     yield (

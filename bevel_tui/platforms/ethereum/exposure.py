@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects, find_secret_readers
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.platforms.ethereum.rpc_interfaces import (
     ADMINISTRATION_APIS,
     ADMINISTRATION_PORT,
@@ -62,7 +63,7 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
     routes = tuple(line for route in objects.of("Mapping", "TCPMapping") for line in _describe_route(route, objects))
     if routes:
         yield Exposure("exposure-admin-port", "its routes lead to more than reading and sending", routes)
-    if getattr(network.platform, "account_password", None) is None and (databases := _list_databases(objects)):
+    if read_settings(network).account_password is None and (databases := _list_databases(objects)):
         yield Exposure(
             "exposure-known-password", "Tessera's databases accept the password of Bevel's samples", databases
         )

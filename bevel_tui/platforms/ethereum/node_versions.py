@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.supported_node_versions import Obstacle, find_obstacle, has_own_charts
 from bevel_tui.platforms.common.version_facts import read_current, read_limits
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.records.network import Network
 
 #: tags of Besu's image that follow its newest release
@@ -12,12 +13,12 @@ NEWEST_TAGS = ("latest", "develop")
 
 def find_obstacle_of(network: Network) -> Obstacle | None:
     """The reason why Bevel's charts do not start the nodes of a Besu or GoQuorum network with its version, or None."""
-    platform, tag = network.platform, str(getattr(network.platform, "version", ""))
+    platform, tag = read_settings(network), network.platform.read_version()
     return find_obstacle(
         read_limits(platform.type),
         read_current("besu") if platform.type == "besu" and tag in NEWEST_TAGS else tag,
-        str(getattr(platform, "consensus", "")),
-        str(getattr(platform, "transaction_manager", "")),
+        platform.consensus,
+        platform.transaction_manager,
     )
 
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import SecretStep, SecretValue
 
@@ -20,7 +21,7 @@ RANDOM = "p$(od -An -N16 -tx1 /dev/urandom | tr -dc 0-9a-f)"
 
 
 def _find_given(network: Network) -> SecretValue | None:
-    return release_steps.unquoted_reference(getattr(network.platform, "account_password", None))
+    return release_steps.unquoted_reference(read_settings(network).account_password)
 
 
 def choose_value(network: Network, organization: Organization) -> SecretValue | str | None:

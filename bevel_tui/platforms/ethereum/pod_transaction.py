@@ -10,7 +10,7 @@ import time
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, Pods, nothing_sent
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.ethereum.names import NODE_CHARTS
+from bevel_tui.platforms.ethereum.names import NODE_CHARTS, read_settings
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.transaction import LOST_REMEDY, REFUSED_REMEDY, sign_new_transaction
 from bevel_tui.platforms.names_and_ports import releases
@@ -43,7 +43,7 @@ async def prove(network: Network, pods: Pods, patience: float) -> CheckResult:
         return nothing_sent(network, network.clusters[0].name, "none of your nodes is in a cluster that can be read")
     home, _, sender = nodes[0]
     readers = {cluster: (namespace, address) for cluster, namespace, address in nodes}
-    raw = sign_new_transaction(int(getattr(network.platform, "chain_id", 0)))
+    raw = sign_new_transaction(read_settings(network).chain_id)
     transaction = f"0x{keccak(bytes.fromhex(raw[2:])).hex()}"
 
     async def run_pod(cluster: str) -> PodAnswer:

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.checks import ReachedNode
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera_peers_check import managers
 from bevel_tui.platforms.ethereum.transaction import PAUSE, block_of, call_node
@@ -158,7 +159,7 @@ async def prove(
 ) -> CheckResult | None:
     """Send a private transaction between two organizations, and wait up to `patience` seconds for it. The result is
     `skipped` if none can be sent, and None for a network without transaction managers."""
-    if getattr(network.platform, "transaction_manager", "none") == "none":
+    if read_settings(network).transaction_manager == "none":
         return None
     parties = choose_parties(find_members(nodes, looks, endpoints))
     if parties is not None:

@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
 from bevel_tui.platforms.ethereum.patch_names import VOTE_ADDRESS, VOTE_METHOD
 from bevel_tui.platforms.ethereum.placeholder_charts import HOOKS_IMAGE
 from bevel_tui.platforms.ethereum.placeholder_pods import VERSION
@@ -122,7 +122,7 @@ def plan_vote(
             "nameOverride": name,
             "validators": {
                 "auth": candidate.join,
-                "consensusMethod": METHODS[kind, str(getattr(network.platform, "consensus", ""))],
+                "consensusMethod": METHODS[kind, read_settings(network).consensus],
                 "existingValidators": urls,
                 "proposeValidatorsAddr": [ObjectValue(ref, key, _ADDRESS)],
             },

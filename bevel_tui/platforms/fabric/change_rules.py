@@ -12,8 +12,8 @@ from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import UnsignedUpdate, Update, find_owner, list_orderers, majority
 from bevel_tui.platforms.fabric.history import Channels, list_organizations_with_keys, plan_changes, read_facts
-from bevel_tui.platforms.fabric.images import read_state_database, read_version
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
+from bevel_tui.platforms.fabric.images import read_version
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, read_state_database
 from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
 

@@ -40,12 +40,7 @@ def is_supported(version: str) -> bool:
 
 def read_version(network: Network) -> str:
     """The version of its orderers and peers."""
-    return str(getattr(network.platform, "version", ""))
-
-
-def read_state_database(network: Network) -> str:
-    """``couchdb`` or ``leveldb``."""
-    return str(getattr(network.platform, "state_database", ""))
+    return network.platform.read_version()
 
 
 def has_makers_nodes(network: Network) -> bool:

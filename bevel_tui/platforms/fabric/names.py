@@ -240,3 +240,8 @@ def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
             yield "Job", f"channel-create-{name}", LABEL
         case "fabric-channel-join":
             yield "Job", f"joinchannel-{name}", LABEL
+
+
+def read_state_database(network: Network) -> str:
+    """``couchdb`` or ``leveldb``."""
+    return network.platform.state_database if isinstance(network.platform, Fabric) else ""

@@ -13,6 +13,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.placeholder_charts import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
@@ -58,7 +59,7 @@ def keys_step(network: Network, organization: Organization, node: str, id_: str)
         estimate=0.1,
         name=keys_name(node, namespace),
         keys=KIND,
-        password=release_steps.unquoted_reference(getattr(network.platform, "account_password", None)),
+        password=release_steps.unquoted_reference(read_settings(network).account_password),
     )
 
 

@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
 from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable
+from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.ledger.abi import Abi
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, allow_long_answers, send_batch
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -116,7 +118,7 @@ class NodeSession:
         if any(word in message.lower() for word in ("balance", "funds", "gas price")):
             remedy = "Use an account with enough funds: --key-env NAME or --key-file FILE."
         elif abi is not None:
-            version = getattr(self.network.platform, "evm_version", "istanbul")
+            version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
             remedy = f"Nothing was sent. If the contract uses instructions that this chain lacks, compile it with `--evm-version {version}`."
         else:
             remedy = "To test the nodes, run `bevel-tui check`."
@@ -169,7 +171,7 @@ class NodeSession:
                 raise
             # without an answer, the node may have received the transaction all the same
         times_replaced = 0
-        patience = max(60, 6 * int(getattr(self.network.platform, "block_period", 10)))
+        patience = max(60, 6 * read_settings(self.network).block_period)
         for _ in range(int(patience / _PAUSE)):
             try:
                 count, receipt = await self.request(

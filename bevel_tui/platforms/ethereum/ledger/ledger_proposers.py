@@ -13,6 +13,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     recover_istanbul_signer,
 )
 from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
+from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.records.ledger import LedgerBlock
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
@@ -23,7 +24,7 @@ class Proposers:
 
     def __init__(self, network: Network) -> None:
         self._is_quorum = network.platform.type == "quorum"
-        self._consensus = str(getattr(network.platform, "consensus", ""))
+        self._consensus = read_settings(network).consensus
         self._validators: dict[str, Endpoint] = {}
 
     @property

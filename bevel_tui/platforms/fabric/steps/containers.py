@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.container_changes import (
     upgrade_containers,
 )
 from bevel_tui.platforms.fabric import images
-from bevel_tui.platforms.fabric.names import fabric_roles
+from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
 from bevel_tui.platforms.fabric.patch_names import (
     NO_DOCKER,
 )
@@ -132,7 +132,7 @@ def _change_peer(network: Network, step: ReleaseStep) -> Changes:
     elif network.has_current_defaults:
         environment = {"FABRIC_CFG_PATH": TEMPORARY_FOLDER}  # its script copies the chart's core.yaml there
         changes["couchdb"] = ContainerChange(env=_HOME)
-    if images.read_state_database(network) == "leveldb":
+    if read_state_database(network) == "leveldb":
         environment["CORE_LEDGER_STATE_STATEDATABASE"] = "goleveldb"
         changes["couchdb"] = _REMOVED
     if environment:

@@ -15,6 +15,7 @@ from bevel_tui.platforms.common.container_changes import (
 )
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
+from bevel_tui.platforms.fabric.names import read_state_database
 from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, SERVER_READINESS
 from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
 from bevel_tui.records.corrections import Correction, mark_correction
@@ -70,7 +71,7 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
         return mark_correction(SERVER_PROBE, step, _add_patch(step, SERVER_READINESS))
     if step.chart not in _READ_ONLY:
         return step
-    has_couchdb = step.chart == _CONSOLE or (step.chart == _PEER and images.read_state_database(network) != "leveldb")
+    has_couchdb = step.chart == _CONSOLE or (step.chart == _PEER and read_state_database(network) != "leveldb")
     if step.chart in (_ORDERER, _PEER):
         without_keys = {"couchdb": _WITHOUT_KEYS} if has_couchdb else {}
         with_tls_key = {"grpc-web": _WITH_TLS_KEY} if has_grpc_web(network) else {}
