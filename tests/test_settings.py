@@ -12,7 +12,7 @@ from bevel_tui.cli.common.options import SETTABLE, SettingsDefaults
 from bevel_tui.key_bindings import is_key
 from bevel_tui.records.errors import BevelError, Code
 
-PAGE = (Path(__file__).parents[1] / "docs" / "settings.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[1] / "docs" / "reference" / "settings.md").read_text(encoding="utf-8")
 
 
 def written(text: str | bytes) -> Path:

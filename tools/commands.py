@@ -1,4 +1,4 @@
-"""Writes docs/commands.md and docs/bevel-tui.1 from the command line itself, so that neither can say something else.
+"""Writes docs/reference/commands.md and docs/bevel-tui.1 from the command line itself, so that neither can say something else.
 
     .venv/bin/python tools/commands.py
 
@@ -53,7 +53,7 @@ def about(command: click.Command) -> list[str]:
 
 
 def markdown() -> str:
-    """docs/commands.md."""
+    """docs/reference/commands.md."""
     lines = ["# Commands", "", "Generated from the command definitions by `tools/commands.py`.", ""]
     counts = Counter(row for _, command, ctx in commands() for row in options(command, ctx))
     common = [row for row, count in counts.items() if count >= COMMON]

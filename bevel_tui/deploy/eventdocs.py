@@ -1,6 +1,6 @@
-"""Generator of docs/events.md from the event types, so that the page always matches them.
+"""Generator of docs/reference/events.md from the event types, so that the page always matches them.
 
-python -m bevel_tui.deploy.eventdocs > docs/events.md
+python -m bevel_tui.deploy.eventdocs > docs/reference/events.md
 """
 
 from __future__ import annotations

@@ -148,7 +148,7 @@ def document(
     simulated: Sequence[str] = (),
     exit_code: int | None = None,
 ) -> dict[str, Any]:
-    """`version`, `network`, `simulated`, `counts`, `exit_code`, `results`, `matrix` (see docs/reachability.md)."""
+    """`version`, `network`, `simulated`, `counts`, `exit_code`, `results`, `matrix` (see docs/reference/reachability.md)."""
     counts = Counter(result.status for result in results)
     return {
         "version": JSON_VERSION,

@@ -47,9 +47,11 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot
     errors = sum(finding.severity == "error" for finding in diagnosis.roots)
     warnings = sum(finding.severity == "warning" for finding in diagnosis.roots)
     paper.line("")
-    for network, corrections in _list_corrections(snapshot).items():
+    for network_name, corrections in _list_corrections(snapshot).items():
         names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
-        paper.line(f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network} --corrections")
+        paper.line(
+            f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network_name} --corrections"
+        )
     if errors or warnings:
         paper.line(
             f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"

@@ -43,7 +43,7 @@ DNS_WORDS = {
 
 
 def to_json(plan: Plan) -> str:
-    """Return the plan as indented JSON with a final newline. docs/plan.md describes the keys."""
+    """Return the plan as indented JSON with a final newline. docs/reference/plan.md describes the keys."""
     document = {
         "network": plan.network_name,
         "id": plan.id,

@@ -36,9 +36,9 @@ _CA_ADMIN = f"organizations.{NODES}.ca_admin"
 #: `ChangedField.key` -> what stays. [fabric-ca-server, fabric-catools, bevel-vault-mgmt, the hooks of besu-node]
 READ_ONCE = {
     "organizations.subject": "the certificates of {organizations} keep their subject",
-    f"organizations.{NODES}.users": "the certificate of {before} stays valid until you revoke it (docs/how-to/fabric.md)",
+    f"organizations.{NODES}.users": "the certificate of {before} stays valid until you revoke it (docs/fabric.md)",
     f"organizations.{NODES}.users.attributes": "the user's certificate keeps its attributes; add a user with another name, "
-    "and revoke this one's certificate (docs/how-to/fabric.md)",
+    "and revoke this one's certificate (docs/fabric.md)",
     _CA_ADMIN: "the CA of {organizations} keeps its first password until you run `bevel-tui close`",
     "clusters.storage.provisioner": "the volumes of {organizations} stay as they are, and their StorageClasses cannot change",
     "clusters.storage.parameters": "the volumes of {organizations} stay as they are, and their StorageClasses cannot change",
@@ -167,7 +167,7 @@ def _keep_ports(past: Past, wanted: Network, change: ChangedField) -> str | None
 
 def _keep_token(past: Past, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
-        return "the former token stays valid until you delete its Secret and deploy again (docs/how-to/besu.md)"
+        return "the former token stays valid until you delete its Secret and deploy again (docs/besu.md)"
     return None
 
 

@@ -1,4 +1,4 @@
-"""Kinds of check and of failure, which docs/checks.md lists, and the verdict of one attempt."""
+"""Kinds of check and of failure, which docs/reference/checks.md lists, and the verdict of one attempt."""
 
 from __future__ import annotations
 

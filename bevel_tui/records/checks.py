@@ -19,7 +19,7 @@ class CheckResult(BaseModel):
     - `id`: the kind of check, for example ``dns-address``. `category` groups related kinds of checks.
     - `target`: the host or Service that was checked.
     - `code`: the stable name of the problem, for example ``dns-lame-delegation``, or null if no problem was found.
-      docs/checks.md lists the IDs and codes.
+      docs/reference/checks.md lists the IDs and codes.
     - `evidence`: observed facts, one per line. `facts`: values that are compared between clusters, for example
       ``chain-id``.
     - `remedy`: how to fix the problem. `command`: the command that applies the remedy, if there is one.

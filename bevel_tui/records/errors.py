@@ -10,7 +10,7 @@ from enum import IntEnum, StrEnum
 
 
 class ExitCode(IntEnum):
-    """Exit codes of commands. Scripts depend on these numbers; docs/exit-codes.md explains them."""
+    """Exit codes of commands. Scripts depend on these numbers; docs/reference/exit-codes.md explains them."""
 
     OK = 0  #: done; also when checks only warned
     FAILED = 1  #: the deployment failed

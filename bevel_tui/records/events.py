@@ -1,7 +1,7 @@
 """The events of a run, which all views read.
 
 `AnyEvent` is a union discriminated by `type`. ``-o jsonl`` prints one event per line. `EVENT_VERSION` is the version
-of the format: fields may be added within a version, never renamed. docs/events.md is generated from this module.
+of the format: fields may be added within a version, never renamed. docs/reference/events.md is generated from this module.
 """
 
 from __future__ import annotations
@@ -325,7 +325,7 @@ class RunFinished(Event):
     #: one sentence, and further facts on separate lines
     error: str | None = None
     remedy: str | None = None
-    #: the error code (docs/exit-codes.md) if no step was the cause
+    #: the error code (docs/reference/exit-codes.md) if no step was the cause
     code: str | None = None
     #: whether the network was deployed completely before this run
     was_deployed: bool = False

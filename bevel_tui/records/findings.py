@@ -98,7 +98,7 @@ class Finding(BaseModel):
     @property
     def anchor(self) -> str:
         """The anchor of the code in the documentation."""
-        return f"docs/diagnoses.md#{self.code.lower()}"
+        return f"docs/reference/diagnoses.md#{self.code.lower()}"
 
 
 class Diagnosis(BaseModel):

@@ -89,7 +89,7 @@ def test_programs_get_json_and_a_snapshot_can_be_kept(bevel, saved, tmp_path: Pa
     done = bevel("diagnose", "--snapshot", saved("vlt-sealed/must-2"), "-o", "json", "--save", str(kept))
     document = json.loads(done.stdout)
     assert document["roots"] == ["VLT-SEALED/east/org/Pod/node-0"]
-    assert document["findings"][0]["doc"] == "docs/diagnoses.md#vlt-sealed"
+    assert document["findings"][0]["doc"] == "docs/reference/diagnoses.md#vlt-sealed"
     assert kept.stat().st_mode & 0o077 == 0
     again = bevel("diagnose", "--snapshot", str(kept), "-o", "json")
     assert json.loads(again.stdout) == document

@@ -13,7 +13,7 @@ import yaml
 from bevel_tui.plan.chart_manifests import behaviours
 
 HERE = Path(__file__).parent
-PAGE = HERE.parents[1] / "docs" / "charts.md"
+PAGE = HERE.parents[1] / "docs" / "reference" / "charts.md"
 LISTED: list[dict[str, Any]] = yaml.safe_load((HERE / "deviations.yaml").read_text())["charts"]
 
 HEADING = "## Charts that have no release of their own\n"

@@ -1,4 +1,4 @@
-"""docs/events.md says what the code says."""
+"""docs/reference/events.md says what the code says."""
 
 from __future__ import annotations
 
@@ -7,11 +7,13 @@ from pathlib import Path
 from bevel_tui.deploy.eventdocs import document, event_types
 from bevel_tui.records.events import EVENTS
 
-PAGE = Path(__file__).parents[2] / "docs" / "events.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "events.md"
 
 
 def test_the_page_is_current() -> None:
-    assert PAGE.read_text(encoding="utf-8") == document(), "run: python -m bevel_tui.deploy.eventdocs > docs/events.md"
+    assert PAGE.read_text(encoding="utf-8") == document(), (
+        "run: python -m bevel_tui.deploy.eventdocs > docs/reference/events.md"
+    )
 
 
 def test_every_event_has_its_own_type_and_a_section() -> None:

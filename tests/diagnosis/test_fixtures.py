@@ -127,7 +127,7 @@ def test_the_catalogue_is_whole() -> None:
 
 
 def test_the_page_is_made_of_the_catalogue() -> None:
-    assert (DOCS / "diagnoses.md").read_text(encoding="utf-8") == page() + "\n"
+    assert (DOCS / "reference" / "diagnoses.md").read_text(encoding="utf-8") == page() + "\n"
 
 
 def test_commands_name_the_kubeconfig_that_was_given() -> None:

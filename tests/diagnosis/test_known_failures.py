@@ -1,4 +1,4 @@
-"""docs/known-failures.md accounts for every known failure of Bevel, by codes that exist and words that lead to them."""
+"""docs/development/known-failures.md accounts for every known failure of Bevel, by codes that exist and words that lead to them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from tests.diagnosis.reported import REPORTED, judge
 
-PAGE = Path(__file__).parents[2] / "docs" / "known-failures.md"
+PAGE = Path(__file__).parents[2] / "docs" / "development" / "known-failures.md"
 ROW = re.compile(r"^\| ([GFBICES]\d\d) \| (.+) \| (.+) \|$", re.MULTILINE)
 CODE = re.compile(r"\b[A-Z][A-Z0-9]+(?:-[A-Z0-9]+)+\b|\b(?:QUOTA|LIMIT)\b")
 #: how many there are of each letter

@@ -44,10 +44,14 @@ CONTEXTS = {
     "bevel-west": ["west", "gke_project_us-east1_west"],
     "alone": ["kind-kind", "minikube", "default", "do-fra1-east"],
 }
-#: pages where network.yaml is Bevel's; elsewhere it is a preset
-BEVELS = {"README.md", "network-yaml.md"}
 #: what a page calls something whose name only the reader knows
-WORDS = {"FILE": "my-network.yaml", "NAME": "east", "CONTEXT": "east", "NAMESPACE": "supplychain-bes"}
+WORDS = {
+    "FILE": "my-network.yaml",
+    "NAME": "east",
+    "CONTEXT": "east",
+    "NAMESPACE": "supplychain-bes",
+    "NETWORK": PRESET,
+}
 
 
 @dataclass
@@ -76,15 +80,15 @@ class Stage:
 
     # ------------------------------------------------------------ files
 
-    def lay(self, page: Path) -> None:
-        """The files that the page's commands read, as they would be; nothing that they write."""
+    def lay(self) -> None:
+        """The files that a page's commands read, as they would be; nothing that they write."""
         for made in ("my-network.yaml", "network.yaml", "deploy", "use", "connection"):
             self.forget(made)
         # on a busy machine, simulated nodes can need more than the default timeout to answer
         preset = (ROOT / "presets" / f"{PRESET}.yaml").read_text() + "probe:\n  timeout: 30\n"
         (self.home / "my-network.yaml").write_text(preset)
-        bevels = (self.home / "bevels.yaml").read_text()
-        (self.home / "network.yaml").write_text(bevels if page.name in BEVELS else preset)
+        (self.home / "network.yaml").write_text(preset)
+        shutil.copy(self.home / "bevels.yaml", self.home / "bevel-network.yaml")
         (self.home / "assets").mkdir(exist_ok=True)
         shutil.copy(ROOT / "tests" / "contracts" / "solc_output.json", self.home / "assets")
         shutil.copy(self.runs()[-1] / "events.jsonl", self.home / "events.jsonl")
@@ -106,7 +110,7 @@ class Stage:
     def words(self, command: Command) -> str:
         """The command with what only its reader knows."""
         text = command.text.replace("PATH", str(self.kubeconfig))
-        text = re.sub(r"\b(FILE|NAME|CONTEXT|NAMESPACE)\b", lambda word: WORDS[word[0]], text)
+        text = re.sub(r"\b(FILE|NAME|CONTEXT|NAMESPACE|NETWORK)\b", lambda word: WORDS[word[0]], text)
         run = self.runs()[-1].name
         text = re.sub(r"report RUN\b", f"report {run}", text).replace("20261127T05", run[:-2])
         if "sha256:..." in text:  # what the sender tells

@@ -11,30 +11,26 @@ import pytest
 
 from bevel_tui import api
 from tests.docs.pages import PAGES, ROOT, Command, commands
-from tests.docs.stage import BEVELS, PRESET, Stage, clusters
+from tests.docs.stage import PRESET, Stage, clusters
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 #: a command -> why it is not run here
 NOT_HERE = {
     r"curl -s localhost:8548 ": "it needs kubectl port-forward, which simulated clusters refuse",
-    "kubectl --context bevel-west -n carrier-bes logs job/admit-validators": "the Job exists only in a consortium",
-    r"bevel-tui deploy .*--forget-cluster": "it needs a cluster that is gone for ever",
-    r"(aws|az|gcloud|doctl|kubelogin) ": "a managed cloud's own program, and an account there",
     r"(kind|k3d|minikube|sudo cloud-provider-kind) ": "starts clusters in containers",
     r"bevel-tui \S+ .*=(kind|k3d)-": "clusters in containers",
     r"kubectl get prometheus ": "the types of the Prometheus operator",
     r"bevel-tui export .*alert-rules": "the preset of the page: tests/export/test_alert_rules.py exports one",
-    r"bevel-tui deploy .*=MY-EAST": "the reader's clusters: tests/deploy/test_gateway_names.py deploys with --domain auto",
+    r"bevel-tui deploy .*--domain auto": "the reader's clusters: tests/deploy/test_gateway_names.py deploys with --domain auto",
     r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "another ledger than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
     r"\.venv/bin/python client\.py": "the environment is not installed: tests/contracts/test_sandbox.py runs both commands",
     r"solc ": "a compiler: the stage has its output",
     r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
     r"bevel-tui adopt ": "a network that others deployed: tests/adopt deploys some",
-    r"sudo cp /etc/rancher": "k3s's own file, and root",
     r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
-    r"kubectl -n \S+ port-forward|kubectl .* exec besu-node": "a container that runs",
+    r"kubectl .* port-forward |kubectl .* exec besu-node": "a container that runs",
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
         "a key of the reader: tests/backup/test_sealed_backup.py and test_restore.py make theirs"
     ),
@@ -42,13 +38,14 @@ NOT_HERE = {
     r"pip install \./bevel-tui$": "the wheel, which tests/package installs in empty environments",
     r'echo "\$KUBECONFIG_TEXT"': "would write over the kubeconfig of the other commands with a secret of the reader",
     r"python3 -m venv": "installs: .ci/run takes these lines from the page itself, and tests/package installs the wheel",
-    r"source \.venv": "belongs to the installation",
+    r"\.venv/bin/pip install": "belongs to the installation",
+    r"bevel-tui demo$": ".ci/run takes it from the README, and tests/ui/test_demo.py walks its screens",
     r"\.venv/bin/pytest": "the tests themselves",
     r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for whoever changes the program; writes into the clone",
     r"python -m tests\.cluster\.binary": "builds a program for five minutes; .ci/run does",
     r"git (diff|pull)": "for whoever changes the program",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
-    r"bevel-tui deploy --preset \S+ --sandbox$": (
+    r"bevel-tui deploy \S+ --sandbox$": (
         "minutes for all platforms: tests/cluster/test_presets.py types `--preset` for each platform, "
         "tests/docs/test_tutorial.py `--sandbox`, and tests/sandbox/test_whole.py deploys every preset"
     ),
@@ -67,12 +64,12 @@ def why_not(command: Command) -> str | None:
 
 def to_run() -> dict[Path, list[Command]]:
     """What is run of each page: every command once, in order, and what takes the network away at the very end."""
-    found: dict[tuple[str, bool], Command] = {}
-    # the README takes the network away, so it comes last
-    for page in sorted(PAGES, key=lambda page: page.name == "README.md"):
+    found: dict[str, Command] = {}
+    # this page takes the network away, so it comes last
+    for page in sorted(PAGES, key=lambda page: page.name == "day-two.md"):
         for command in commands(page):
             if why_not(command) is None:
-                found.setdefault((command.text, page.name in BEVELS), command)
+                found.setdefault(command.text, command)
     pages: dict[Path, list[Command]] = {}
     for command in sorted(found.values(), key=lambda command: command.text.startswith("bevel-tui destroy")):
         pages.setdefault(command.page, []).append(command)
@@ -102,7 +99,7 @@ def stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
 def test_the_commands_of_a_page(
     page: Path, stage: Stage, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    stage.lay(page)
+    stage.lay()
     for command in RUN[page]:
         wanted = next((codes for part, codes in CODES.items() if part in command.text), {0})
         code = stage.run(command, monkeypatch, lambda: "".join(capfd.readouterr()))

@@ -61,6 +61,6 @@ def test_the_tutorial(tmp_path: Path) -> None:
         for process in background:
             process.send_signal(signal.SIGINT)
             assert process.wait(60) == 0
-    assert ran >= 8
+    assert ran >= 7
     assert "members: 2" in (tmp_path / "my-network.yaml").read_text()
     assert "26.10.99" not in (tmp_path / "my-network.yaml").read_text()

@@ -1,4 +1,4 @@
-"""docs/presets.md tells of every field, and its example works."""
+"""docs/reference/presets.md tells of every field, and its example works."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.network import shipped
 from bevel_tui.network.load import parse_document
 from bevel_tui.network.schema import schema
 
-TEXT = (Path(__file__).parents[2] / "docs" / "presets.md").read_text(encoding="utf-8")
+TEXT = (Path(__file__).parents[2] / "docs" / "reference" / "presets.md").read_text(encoding="utf-8")
 
 #: model -> heading of its table; a platform to come has nothing to tell yet but its type
 HEADINGS = {

@@ -775,7 +775,7 @@ def test_a_network_of_the_largest_size_is_judged_quickly() -> None:
 
 
 def test_the_documentation_names_the_versions_that_start() -> None:
-    text = (Path(__file__).parents[2] / "docs" / "presets.md").read_text()
+    text = (Path(__file__).parents[2] / "docs" / "reference" / "presets.md").read_text()
     for platform in ("besu", "quorum"):
         for limit in read_limits(platform):
             assert format_version(limit.version) in text

@@ -1,4 +1,4 @@
-"""docs/exit-codes.md says what the code does."""
+"""docs/reference/exit-codes.md says what the code does."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from bevel_tui.records.errors import EXIT, Code, ExitCode
 
-PAGE = (Path(__file__).parents[2] / "docs" / "exit-codes.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "exit-codes.md").read_text(encoding="utf-8")
 
 
 def test_every_exit_code_is_documented():

@@ -1,4 +1,4 @@
-"""docs/platforms.md: the gateways that work with each platform. Every combination is planned.
+"""docs/reference/platforms.md: the gateways that work with each platform. Every combination is planned.
 
 Regenerate: UPDATE_DOCS=1 .venv/bin/pytest tests/plan/test_matrix_doc.py
 """
@@ -15,7 +15,7 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import format_path
 from tests.network.test_rules import BASES, change, network
 
-PAGE = Path(__file__).parents[2] / "docs" / "platforms.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "platforms.md"
 HEAD = """\
 # Ledgers and gateways
 

@@ -624,7 +624,7 @@ async def test_the_recursive_resolver_is_not_asked_for_a_missing_name(world, nam
 
 
 def test_every_check_is_documented():
-    text = (Path(__file__).parents[2] / "docs" / "checks.md").read_text()
+    text = (Path(__file__).parents[2] / "docs" / "reference" / "checks.md").read_text()
     assert text == page() + "\n"
     for kind in BY_ID:
         assert f"## {kind}\n" in text

@@ -42,7 +42,7 @@ BOUND, STAMP = 15.0, 1.0
 LOOK = 0.8
 #: seconds until nothing is told after remedies: back-offs end, and what was killed three times is spoken of for ten minutes
 MENDED = 400.0 + FRESH
-#: what is legal at first and a problem only when it lasts: seconds until then (docs/diagnosis.md)
+#: what is legal at first and a problem only when it lasts: seconds until then (docs/troubleshooting.md)
 LASTING = {
     "NS-TERMINATING": 60.0,
     "CRD-CONVERSION": 60.0,

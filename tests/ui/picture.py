@@ -21,15 +21,15 @@ from rich.terminal_theme import TerminalTheme
 FOLDER = Path(__file__).parents[2] / "docs" / "pictures"
 #: snapshot -> the page of docs/ that shows it
 SHOWN = {
-    "ledger-120x40": "ledger.md",
+    "ledger-120x40": "applications.md",
     "clusters-120x40": "wizard.md",
     "review-120x40": "wizard.md",
-    "deploy-running-120x40": "screens.md",
-    "deploy-done-120x40": "screens.md",
-    "deploy-problem-120x40": "screens.md",
-    "reach-done-120x40": "reachability.md",
-    "dashboard-finding-120x40": "dashboard.md",
-    "adopt-preset-120x40": "dashboard.md",
+    "deploy-running-120x40": "reference/screens.md",
+    "deploy-done-120x40": "reference/screens.md",
+    "deploy-problem-120x40": "reference/screens.md",
+    "reach-done-120x40": "reference/reachability.md",
+    "dashboard-finding-120x40": "troubleshooting.md",
+    "adopt-preset-120x40": "reference/adopt.md",
 }
 #: pixels of a cell
 WIDE, HIGH = 8.4, 17

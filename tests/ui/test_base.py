@@ -290,7 +290,7 @@ def test_each_key_of_the_deployment_screens_is_documented():
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.run_tree import RunTree
 
-    said = (Path(__file__).parents[2] / "docs" / "screens.md").read_text()
+    said = (Path(__file__).parents[2] / "docs" / "reference" / "screens.md").read_text()
     for kind in (BevelApp, BaseScreen, DeployScreen, ReachScreen, RunTree):
         for binding in kind.BINDINGS:
             assert binding.system or (binding.id and f"`{binding.id}`" in said), (kind.__name__, binding)

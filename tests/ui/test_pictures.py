@@ -28,7 +28,7 @@ def test_a_picture_is_its_snapshot(name: str) -> None:
 def test_every_picture_is_shown() -> None:
     assert {path.stem for path in FOLDER.glob("*.svg")} == set(SHOWN)
     for name, page in SHOWN.items():
-        assert f"](pictures/{name}.svg)" in (FOLDER.parent / page).read_text(encoding="utf-8")
+        assert f"pictures/{name}.svg)" in (FOLDER.parent / page).read_text(encoding="utf-8")
 
 
 def test_every_picture_of_another_program_is_small_and_shown() -> None:

@@ -246,7 +246,7 @@ TABLE: tuple[Row, ...] = (
         "{subject}",
         (
             WayOut(Cost.NOTHING, f"Restore the missing volumes, then deploy again: {_RESTORE}."),
-            WayOut(Cost.NOTHING, "If no backup contains them, see docs/day-two.md, section Lost volumes."),
+            WayOut(Cost.NOTHING, "If no backup contains them, see docs/backup.md, section Lost volumes."),
             WayOut(Cost.LEDGER, "As a last resort, {flags} lets these nodes begin a new ledger."),
         ),
         "The deployment would begin a new ledger beside the old one.",

@@ -1,4 +1,4 @@
-"""Comparison of an installed release with the plan, and the table of repairs. docs/repair.md explains the table.
+"""Comparison of an installed release with the plan, and the table of repairs. docs/development/repair.md explains the table.
 
 The table follows two rules. First, a release is never uninstalled with its hooks, because pre-delete hooks of Bevel's
 charts delete keys. Second, an install hook that has not run must run. ``helm upgrade`` does not run it, so a failed

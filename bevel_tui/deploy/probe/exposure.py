@@ -34,7 +34,7 @@ _ROUTE_KINDS = {
 }
 _ADOPTED = (
     "bevel-tui does not change the values of an adopted organization. Restrict the sources of its gateway, and correct "
-    "the objects with the tool that deployed them. docs/exposure-reference.md lists the settings."
+    "the objects with the tool that deployed them. docs/reference/exposure.md lists the settings."
 )
 
 

@@ -69,7 +69,7 @@ class Platform(PlatformNaming):
     needs: str
     """The smallest possible set of nodes, as text."""
     tried_on: str = "simulated clusters"
-    """The most realistic clusters on which bevel-tui has deployed it. docs/reliability.md has the trials."""
+    """The most realistic clusters on which bevel-tui has deployed it. docs/limits.md has the trials."""
     maintenance: str = "unknown"
     """Whether its makers maintain it, and the version that Bevel's charts deploy."""
     notice: str = ""

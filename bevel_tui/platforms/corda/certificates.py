@@ -9,13 +9,13 @@ from bevel_tui.records.network import Network, Organization
 
 #: a node's first certificate, which its registration replaces [corda-node/templates/hooks-pre-install.yaml]
 UNUSED = ("node.crt",)
-_CAS = "the ledger stops working on that date; see Corda CAs in docs/certificates.md"
-_NODE = "the node stops working on that date; see Corda CAs in docs/certificates.md"
+_CAS = "the ledger stops working on that date; see Corda CAs in docs/reference/certificates.md"
+_NODE = "the node stops working on that date; see Corda CAs in docs/reference/certificates.md"
 NOT_RENEWED = {
     "rootcacert": _CAS,
     "rootcakeystore": _CAS,
     "doormankeystore": _CAS,
-    "nmskeystore": "network map updates stop on that date; see Corda CAs in docs/certificates.md",
+    "nmskeystore": "network map updates stop on that date; see Corda CAs in docs/reference/certificates.md",
     "nodekeystore.jks": _NODE,
     "sslkeystore.jks": _NODE,
 }

@@ -54,7 +54,7 @@ PATTERNS: tuple[LogPattern, ...] = (
         "CORDA-EXPIRED",
         r"TLS certificate for alias '\S+' is expired",
         "its certificates have expired",
-        "Renew the certificates of the network's CAs and nodes with the same keys. See Corda CAs in docs/certificates.md.",
+        "Renew the certificates of the network's CAs and nodes with the same keys. See Corda CAs in docs/reference/certificates.md.",
     ),
     # mongodb/mongo: ssl_manager_openssl.cpp
     log_pattern(

@@ -10,8 +10,9 @@ from bevel_tui.platforms.common.supported_node_versions import find_obstacle
 from bevel_tui.platforms.common.version_facts import read_limits
 from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
+from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records import spelling_suggestions
 from bevel_tui.records.preset_problem import printable
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import Past
-from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
+from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
 

@@ -6,8 +6,9 @@ from collections import Counter
 from collections.abc import Iterator
 
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
+from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 
 #: seconds between two blocks of an idle GoQuorum chain with QBFT (quorum-genesis, emptyBlockPeriod)

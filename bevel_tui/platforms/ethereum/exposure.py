@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects, find_secret_readers
-from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.platforms.ethereum.rpc_interfaces import (
     ADMINISTRATION_APIS,
     ADMINISTRATION_PORT,
@@ -16,6 +15,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     WS_PORT,
     read_apis,
 )
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust

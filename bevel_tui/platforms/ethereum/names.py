@@ -3,22 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Literal, cast
+from typing import Literal
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, is_joining, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, full_name, whole_name, with_preserved_names
-from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
-from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
+from bevel_tui.platforms.ethereum.besu_settings import BesuRoles
+from bevel_tui.platforms.ethereum.quorum_settings import QuorumRoles
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 
 #: charts of Ethereum nodes, which have their own p2p port and host
 NODE_CHARTS = frozenset({"besu-node", "quorum-node"})
-
-
-def read_settings(network: Network) -> Besu | Quorum:
-    """The `platform` of a Besu or GoQuorum network."""
-    return cast("Besu | Quorum", network.platform)
 
 
 def besu_roles(organization: Organization) -> BesuRoles:

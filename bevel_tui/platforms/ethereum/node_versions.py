@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.supported_node_versions import Obstacle, find_obstacle, has_own_charts
 from bevel_tui.platforms.common.version_facts import read_current, read_limits
-from bevel_tui.platforms.ethereum.names import read_settings
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 
 #: tags of Besu's image that follow its newest release

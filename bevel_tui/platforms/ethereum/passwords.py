@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.pod_policy import PasswordVariable
-from bevel_tui.platforms.ethereum.names import read_settings
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import SecretStep, SecretValue
 

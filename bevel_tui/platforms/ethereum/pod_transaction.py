@@ -10,8 +10,9 @@ import time
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, Pods, nothing_sent
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.ethereum.names import NODE_CHARTS, read_settings
+from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.transaction import LOST_REMEDY, REFUSED_REMEDY, sign_new_transaction
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_questions import TRANSACTION

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.checks import ReachedNode
-from bevel_tui.platforms.ethereum.names import read_settings
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera_peers_check import managers
 from bevel_tui.platforms.ethereum.transaction import PAUSE, block_of, call_node

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.quorums import LedgerNode, Service, build_consensus, list_access_services
-from bevel_tui.platforms.ethereum.names import read_settings
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 
 

@@ -22,11 +22,12 @@ from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
-from bevel_tui.platforms.ethereum.names import ethereum_roles, read_settings
+from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.patch_names import VOTE_ADDRESS, VOTE_METHOD
 from bevel_tui.platforms.ethereum.placeholder_charts import HOOKS_IMAGE
 from bevel_tui.platforms.ethereum.placeholder_pods import VERSION
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object

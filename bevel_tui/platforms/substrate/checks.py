@@ -31,7 +31,7 @@ def _find_exposures(network: Network, organization: Organization, objects: Names
     if SUDO_KEY in ((objects.find("ConfigMap", GENESIS) or {}).get("data") or {}):
         remedy = (
             f"The genesis Job does not run again, so move the phrase yourself: store the data key {SUDO_KEY} in a Secret named "
-            f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. docs/how-to/substrate.md has the commands."
+            f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. docs/upgrade.md has the commands."
         )
         summary = "the phrase of the chain's sudo key can be read without access to Secrets"
         yield Exposure(

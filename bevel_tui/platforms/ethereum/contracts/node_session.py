@@ -13,8 +13,8 @@ from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadabl
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.ledger.abi import Abi
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, allow_long_answers, send_batch
-from bevel_tui.platforms.ethereum.names import read_settings
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.errors import BevelError, Code

@@ -13,7 +13,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     recover_istanbul_signer,
 )
 from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
-from bevel_tui.platforms.ethereum.names import read_settings
+from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.ledger import LedgerBlock
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint

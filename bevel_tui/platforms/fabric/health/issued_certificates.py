@@ -34,7 +34,7 @@ UNKNOWN, UNLISTED = "exposure-unknown-certificate", "exposure-unlisted-certifica
 _JOB_HOST = re.compile(r".+-certs-job-\w+")
 _REMEDY = (
     "If you did not request them, revoke them with this command, and leave out the serial numbers of your own. It prints the "
-    "revocation list, which you must add to every channel. See 'Revoke a certificate' in docs/how-to/fabric.md."
+    "revocation list, which you must add to every channel. See 'Revoke a certificate' in docs/fabric.md."
 )
 
 

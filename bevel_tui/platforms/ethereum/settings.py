@@ -1,0 +1,14 @@
+"""The settings that Besu and GoQuorum have in common, with their types. The registry of platforms imports this module."""
+
+from __future__ import annotations
+
+from typing import cast
+
+from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.records.network import Network
+
+
+def read_settings(network: Network) -> Besu | Quorum:
+    """The `platform` of a Besu or GoQuorum network."""
+    return cast("Besu | Quorum", network.platform)
