@@ -8,7 +8,7 @@ ROUTE = "exposure-route"
 OBJECTS = "exposure-objects"
 CERTIFICATES = "exposure-certificates"
 
-_FAILING = "The result is a warning, or a failure with `check --fail-on-exposure`. See [Exposure](exposure.md)."
+_FAILING = "The result is a warning, or a failure with `check --fail-on-exposure`. See [Exposure](../exposure.md)."
 
 EXPOSURE_KINDS = (
     CheckKind(

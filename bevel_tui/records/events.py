@@ -87,7 +87,7 @@ class StepWaiting(Event):
 
 class StepFinished(Event):
     """The step has finished. `unchanged` means that no changes were needed. `duration` is in seconds. `code` is an error code
-    ([exit-codes.md](exit-codes.md)). `kept_by` names the program, such as Flux, to which a removal has left a release.
+    ([Exit codes](exit-codes.md)). `kept_by` names the program, such as Flux, to which a removal has left a release.
     """
 
     type: Literal["step-finished"] = "step-finished"

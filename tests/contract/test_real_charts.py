@@ -119,7 +119,7 @@ DEAF = {
 PATCHED = {
     groundwork.POD_PLACEMENT: "global.placement.",
     POD_POLICY: "global.podPolicy.",
-    CONTAINER_CHANGES: "global.containerChanges.",
+    CONTAINER_CHANGES: ("global.containerChanges.", "global.readOnlyContainers"),
     chart_parts.HOOK_PULL_SECRET: "image.pullSecret",
     chart_parts.ADVERTISED_PORT: "global.proxy.p2p",
     "corda-tokenless-logs": "nodeConf.notary.adminURL",
