@@ -16,11 +16,11 @@ from pydantic import Field, ValidationError
 
 from bevel_tui import locations
 from bevel_tui.key_bindings import ACTIONS, DEFAULTS, collide, is_key, normalize_key
-from bevel_tui.records import spelling_suggestions, text_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import Model, Text
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, format_path, printable
-from bevel_tui.records.strict_yaml_parser import YamlSyntaxError, read
+from bevel_tui.records.text import spelling_suggestions, text_files
+from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read
 
 
 class Settings(Model):

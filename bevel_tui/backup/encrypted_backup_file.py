@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.backup.key_files import parse_recipients, private_keys
-from bevel_tui.records import text_files
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text import text_files
 
 FORMAT = "bevel-tui/backup/v1"
 #: format of a backup with volumes or secrets of Vault; older versions must refuse it, because they would restore only

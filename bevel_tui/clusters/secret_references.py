@@ -14,9 +14,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.records import text_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import DnsStep, KeysStep, ReleaseStep, SecretStep, SecretValue, Step, find_placeholders
+from bevel_tui.records.text import text_files
 
 #: maximum size in bytes of a file with a secret; an object of Kubernetes can hold no more
 MAX_SIZE = text_files.MIB

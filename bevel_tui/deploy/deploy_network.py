@@ -49,6 +49,7 @@ from bevel_tui.deploy.run.workdir import workdir
 from bevel_tui.deploy.running import stages, volumes
 from bevel_tui.deploy.running.nodes import list_changed_releases
 from bevel_tui.kube.client import ApiError
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import CheckStep, HandoffStep
 
@@ -135,11 +136,16 @@ async def _change_clusters(
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await volumes.mark_before_changes(run, list_changed_releases(ctx) if run.planner else ())
         marked_clusters = await _mark_pending(run, ctx, names)
+        changing_steps = [
+            step for step in run.plan.steps if step.id in ctx.decisions and may_change(ctx.decisions[step.id])
+        ]
         is_complete = False
         try:
             await _apply_changes(run, ctx)
             is_complete = _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
         finally:
+            with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
+                await volumes.mark_after_changes(run, changing_steps)
             await record_keys.write_after_changes(run, is_complete=is_complete)
         await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
         if run.control is not None and run.control.rollback:

@@ -37,7 +37,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
-from bevel_tui.platforms.common.version_facts import describe_maintenance
+from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step

@@ -17,7 +17,7 @@ import yaml
 
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text_files import decompress
+from bevel_tui.records.text.text_files import decompress
 
 #: maximum bytes of a decompressed record; the 1 MiB of a Secret can hold several MiB of manifests
 RECORD_SIZE = 64 << 20

@@ -17,7 +17,7 @@ from typing import Any
 
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text_files import NotTextError, read_text
+from bevel_tui.records.text.text_files import NotTextError, read_text
 
 #: keys whose values are paths relative to the kubeconfig that holds them
 _CLUSTER_PATHS = ("certificate-authority",)
@@ -272,7 +272,7 @@ def _parse_yaml(text: str, path: Path) -> Any:
             loader.dispose()
     except (yaml.YAMLError, ValueError, TypeError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
-        from bevel_tui.records import strict_yaml_parser
+        from bevel_tui.records.text import strict_yaml_parser
 
         position = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
         reason = ""

@@ -22,7 +22,7 @@ from bevel_tui.kube import exec_plugins, oidc, proxies, tls, validate_context
 from bevel_tui.kube.contexts import Kubeconfig
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text_files import read_text
+from bevel_tui.records.text.text_files import read_text
 
 #: bytes; tokens have a few kB
 _MAX_TOKEN = 1 << 20

@@ -18,11 +18,11 @@ from bevel_tui.network import rules, shipped, validation_messages
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
-from bevel_tui.records import spelling_suggestions, text_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import Problem, YamlPath, format_path, printable
 from bevel_tui.records.shell import quoted
-from bevel_tui.records.strict_yaml_parser import Tree, YamlSyntaxError, read
+from bevel_tui.records.text import spelling_suggestions, text_files
+from bevel_tui.records.text.strict_yaml_parser import Tree, YamlSyntaxError, read
 
 #: in bytes; the largest realistic preset has several ten thousand
 MAX_SIZE = 1 << 20

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.platforms.common.data_versions import ImageChange, compare_images
+from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
 from bevel_tui.records.effects import Effect, make_effect
 
 #: the value for ``--allow-destructive`` that lets an older version open newer data

@@ -13,7 +13,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import BEVEL_DEFAULTS
-from bevel_tui.records.strict_yaml_parser import scalar
+from bevel_tui.records.text.strict_yaml_parser import scalar
 
 #: first line without a schema; a name of a file that does not exist would be an error in editors
 HEADER = "# A network for bevel-tui. To validate this file in your editor, run: bevel-tui schema > preset.schema.json"

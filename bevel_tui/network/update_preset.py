@@ -14,7 +14,7 @@ from ruamel.yaml import YAML
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
-from bevel_tui.records.strict_yaml_parser import read
+from bevel_tui.records.text.strict_yaml_parser import read
 
 #: the place of a line: keys, and for entries of lists their names or positions
 _Place = tuple[object, ...]

@@ -16,8 +16,8 @@ from pydantic import ValidationError
 from bevel_tui.network import schema
 from bevel_tui.records import pods
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, printable
-from bevel_tui.records.spelling_suggestions import find_nearest, format_value, suggest_word
-from bevel_tui.records.strict_yaml_parser import scalar
+from bevel_tui.records.text.spelling_suggestions import find_nearest, format_value, suggest_word
+from bevel_tui.records.text.strict_yaml_parser import scalar
 
 #: unions with a discriminator field: pydantic adds its value to the path, YAML paths do not contain it
 TAGGED: dict[YamlPath, str] = {("platform",): "type"}

@@ -23,7 +23,6 @@ from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
 from bevel_tui.plan.stated_variables import add_stated_variables
 from bevel_tui.plan.storage import assign_storage
-from bevel_tui.platforms.common import version_facts
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import (
@@ -35,6 +34,7 @@ from bevel_tui.platforms.common.step_ids import (
     release_id,
 )
 from bevel_tui.platforms.common.vault_binding import omit_vault_bindings
+from bevel_tui.platforms.common.versions import version_facts
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code

@@ -15,10 +15,10 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from bevel_tui.records import text_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text import text_files
 
 VERSION = 1
 #: the most bytes of a decompressed snapshot; 48,000 objects need about 60 MiB

@@ -26,7 +26,7 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.snapshot_file import from_tree, to_tree
-from bevel_tui.records.text_files import replace_file
+from bevel_tui.records.text.text_files import replace_file
 
 
 def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path, *, secrets: tuple[str, ...] = ()) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.clusters.state import fingerprints
+from bevel_tui.clusters.state import fingerprints, volume_marks
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
@@ -106,9 +106,15 @@ def touched(before: Versions, after: Versions) -> tuple[set[str], set[str], set[
 
 
 def _is_changed(old: dict[str, Any], new: dict[str, Any]) -> bool:
-    """Whether the object was written. After a new fingerprint, the rest of its content decides."""
+    """Whether the object was written. After a new fingerprint or mark of a volume, the rest of its content decides."""
     old, new = copy.deepcopy(old), copy.deepcopy(new)
-    marks = [obj["metadata"].get("annotations", {}).pop(fingerprints.ANNOTATION, None) for obj in (old, new)]
+    marks = [
+        [
+            obj["metadata"].get("annotations", {}).pop(name, None)
+            for name in (fingerprints.ANNOTATION, volume_marks.ANNOTATION)
+        ]
+        for obj in (old, new)
+    ]
     if marks[0] != marks[1]:
         for obj in (old, new):
             obj["metadata"] |= {"resourceVersion": "", "managedFields": []}

@@ -51,18 +51,23 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert operator.diff() == {}
     founder, carrier = operator.document["organizations"]
 
-    # a member: it and its port at the gateway, nothing else; peers' lists are the hook's to write
+    # a member: it, its budget and its port at the gateway, nothing else; peers' lists are the hook's to write
     founder["besu"]["members"] = 2
     diff = operator.diff()
     assert {(row["group"], name) for name, row in diff.items()} == {
         ("change", "east/gateway"),
+        ("change", "east/supplychain-bes/ledger-policies"),
         ("add", "east/supplychain-bes/member-supplychain-2"),
     }
     (ports,) = diff["east/gateway"]["differences"]
     assert ports["path"].startswith("service.ports[tcp-")
     assert ports["observed"] is None
     before = versions(kubeconfig)
-    assert applied(operator.deploy()) == {"emissary-ingress": "upgrade", "member-supplychain-2": "install"}
+    assert applied(operator.deploy()) == {
+        "emissary-ingress": "upgrade",
+        "ledger-policies": "upgrade",
+        "member-supplychain-2": "install",
+    }
     added, changed, gone = touched(before, versions(kubeconfig))
     assert all("member-supplychain-2" in name for name in added), added
     assert not gone
@@ -170,7 +175,11 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
 
     carrier["fabric"]["peers"] = 2
     before = versions(kubeconfig)
-    assert applied(operator.deploy()) == {"peer1": "install", "peer1-allchannel": "install"}
+    assert applied(operator.deploy()) == {
+        "ledger-policies": "upgrade",
+        "peer1": "install",
+        "peer1-allchannel": "install",
+    }
     added, changed, gone = touched(before, versions(kubeconfig))
     assert (changed, gone) == ({"Secret carrier-net/fabric-passwords"}, set())
     assert not [name for name in added if "anchorpeer" in name]

@@ -27,7 +27,7 @@ from bevel_tui.network.load import load, parse
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.ethereum.placeholder_charts import QUORUM_KEYS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS
 from bevel_tui.records.steps import KeysStep, ReleaseStep, SecretValue
 
 SCHEMAS = {

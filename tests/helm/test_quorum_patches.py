@@ -16,7 +16,7 @@ from bevel_tui.helm.driver import Operation
 from bevel_tui.helm.private_copy import prepare
 from bevel_tui.helm.release_records import objects
 from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, STOP_SIGNAL
-from bevel_tui.platforms.ethereum.placeholder_tessera_charts import (
+from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import (
     TESSERA_MODE,
     TESSERA_SCRIPT,
     TESSERA_TABLES,

@@ -11,8 +11,8 @@ from hypothesis import given
 from bevel_tui.network.model import Network
 from bevel_tui.network.rules import all_rules, problems
 from bevel_tui.platforms import names_and_ports
-from bevel_tui.platforms.common.supported_node_versions import CANNOT_START, format_version
-from bevel_tui.platforms.common.version_facts import read_limits
+from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
+from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda.rules import find_name_problem
 from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.records.preset_problem import Problem

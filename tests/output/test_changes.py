@@ -1,11 +1,11 @@
 """What `plan --diff` prints."""
 
-from bevel_tui.deploy.plan_diff import Change
+from bevel_tui.deploy.plan_diff import Change, Preview
 from bevel_tui.output.changes import text
 
 
 def test_changes_end_with_their_number_by_kind():
     repair = Change("east/org/node", "repair", "StatefulSet node is scaled to 0")
     install = Change("west/org/node", "install", "it is not installed", group="add")
-    assert text("net", [repair]).splitlines()[-1] == "Plan: 1 to change."
-    assert text("net", [repair, install]).splitlines()[-1] == "Plan: 1 to add, 1 to change."
+    assert text("net", Preview(changes=(repair,))).splitlines()[-1] == "Plan: 1 to change."
+    assert text("net", Preview(changes=(repair, install))).splitlines()[-1] == "Plan: 1 to add, 1 to change."

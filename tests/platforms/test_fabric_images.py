@@ -14,7 +14,7 @@ from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.platforms.common.version_facts import read_current
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.simulated.refusals import find_refusal
 from bevel_tui.records.objects import Object

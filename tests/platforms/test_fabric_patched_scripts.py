@@ -25,7 +25,9 @@ pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not in
 PEER = """#!/bin/sh
 case "$*" in
   "channel fetch newest "*) echo "INFO 002 Received block: 2" >&2 ;;
-  "channel getinfo "*) echo x >> "$FOLDER/blocks"; echo "Blockchain info: {\\"height\\":$(wc -l < "$FOLDER/blocks")}" ;;
+  "channel getinfo "*) echo x >> "$FOLDER/blocks"
+    [ "$(wc -l < "$FOLDER/blocks")" -gt 1 ] || { echo "Error: access denied: channel [all] creator org unknown" >&2; exit 1; }
+    echo "Blockchain info: {\\"height\\":$(wc -l < "$FOLDER/blocks")}" ;;
   *querycommitted*) cat "$FOLDER/committed" || exit 1 ;;
   *checkcommitreadiness*"--signature-policy OR('aMSP.peer')") cat "$FOLDER/ready" || exit 1 ;;
 esac

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.ethereum.placeholder_charts import QUORUM_KEYS as FIELDS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS as FIELDS
 from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
 from bevel_tui.platforms.ethereum.simulated.programs import key_of, validators_of
 from bevel_tui.platforms.quorum.simulated.programs import pass_through_script

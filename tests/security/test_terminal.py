@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 import pytest
 from pydantic import ValidationError
 
-from bevel_tui.deploy.plan_diff import Change, Difference
+from bevel_tui.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.output import changes, checks, errors, junit, live, summary
 from bevel_tui.output.jsonl import JsonLines
 from bevel_tui.output.lines import Lines
@@ -141,8 +141,8 @@ def test_checks_in_all_their_forms() -> None:
 
 def test_changes_and_errors() -> None:
     change = Change("east/a/b", "upgrade", POISON, "change", (Difference(POISON, POISON, POISON),))
-    harmless(changes.text("n", [change]))
-    assert changes.to_json("n", [change]).isascii()
+    harmless(changes.text("n", Preview(changes=(change,))))
+    assert changes.to_json("n", Preview(changes=(change,))).isascii()
     out = io.StringIO()
     errors.show(BevelError(Code.CLUSTER_UNREACHABLE, POISON, details=(POISON,), remedy=POISON), out, colour="never")
     harmless(out.getvalue())

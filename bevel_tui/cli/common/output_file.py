@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text_files import replace_file
+from bevel_tui.records.text.text_files import replace_file
 
 
 def must_be_new(path: Path | None, *, force: bool) -> None:

@@ -23,10 +23,10 @@ import yaml
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from bevel_tui.clusters.private_material_filter import Material, extract, looks_private
-from bevel_tui.records import text_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step
-from bevel_tui.records.strict_yaml_parser import YamlSyntaxError, read
+from bevel_tui.records.text import text_files
+from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read
 
 #: maximum bytes of a bundle; a ConfigMap holds 1 MiB, and so does a chart that includes the content
 MAX_BYTES = 700_000
@@ -188,7 +188,7 @@ def _represent_text(dumper: _Dumper, value: str) -> yaml.ScalarNode:
 
 def _choose_quote(value: str) -> str | None:
     plain = value.isascii() and value.replace("-", "").replace("/", "").replace(".", "").isalnum()
-    from bevel_tui.records.strict_yaml_parser import scalar
+    from bevel_tui.records.text.strict_yaml_parser import scalar
 
     return None if plain and isinstance(scalar(value), str) and value[0].isalpha() else '"'
 

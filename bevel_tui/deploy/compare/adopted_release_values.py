@@ -24,7 +24,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.masked_json import is_secret_key
 from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
-from bevel_tui.platforms.common.version_facts import VERSION_PATCH
+from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.errors import BevelError, Code

@@ -27,9 +27,7 @@ def begin_changes(run: Run, *, is_changing: bool) -> None:
 
 
 async def end_changes(run: Run, *, is_complete: bool) -> None:
-    """Mark the volumes, and put what has happened into the past that the run stores. If a cluster fails, the next run does it."""
-    with contextlib.suppress(BevelError):
-        await volumes.mark_after_changes(run, run.plan.steps)
+    """Put what has happened into the past that the run stores. If a cluster fails, the next run does it."""
     begun = run.history.new_state
     if begun is None or begun.stage == "complete":
         return

@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, Reading,
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.strict_yaml_parser import split_lines
+from bevel_tui.records.text.strict_yaml_parser import split_lines
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from bevel_tui.network.bevel_yaml.read import Imported
 from bevel_tui.network.defaults import assume_running, resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note, merge_notes
-from bevel_tui.platforms.common.supported_node_versions import parse_version
+from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.preset_problem import printable
 

@@ -23,7 +23,7 @@ from bevel_tui.network.rules import (
     pods,
 )
 from bevel_tui.platforms.common.computed_once import compute_once
-from bevel_tui.platforms.common.supported_node_versions import CANNOT_START
+from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.preset_problem import UNUSABLE, Problem
 

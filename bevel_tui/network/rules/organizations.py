@@ -10,7 +10,7 @@ from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.preset_problem import Problem, error, warning
-from bevel_tui.records.spelling_suggestions import suggest_word
+from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: namespaces of Kubernetes, of gateways and of bevel-tui
 RESERVED_NAMESPACES = {

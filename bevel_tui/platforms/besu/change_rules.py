@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import Past
-from bevel_tui.platforms.common.supported_node_versions import format_version
-from bevel_tui.platforms.common.version_facts import read_since
+from bevel_tui.platforms.common.versions.supported_node_versions import format_version
+from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.history import count_voting

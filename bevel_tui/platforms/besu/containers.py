@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.container_changes import (
     change_containers,
 )
 from bevel_tui.platforms.common.shared_names import full_name
-from bevel_tui.platforms.common.version_facts import read_image
+from bevel_tui.platforms.common.versions.version_facts import read_image
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.records.steps import ReleaseStep
 

@@ -15,9 +15,9 @@ from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
-from bevel_tui.platforms.ethereum import placeholder_charts as ethereum
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, SETTINGS_CHECKSUM
-from bevel_tui.platforms.ethereum.placeholder_charts import (
+from bevel_tui.platforms.ethereum.placeholders import placeholder_charts as ethereum
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
     BESU,
     ENTER_PEERS,
     PEERS_AT_ONCE,
@@ -25,8 +25,8 @@ from bevel_tui.platforms.ethereum.placeholder_charts import (
     fullname,
     tessera_name,
 )
-from bevel_tui.platforms.ethereum.placeholder_pods import VERSION, charts
-from bevel_tui.platforms.ethereum.placeholder_tessera_charts import tessera, tls
+from bevel_tui.platforms.ethereum.placeholders.placeholder_pods import VERSION, charts
+from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import tessera, tls
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, init_container, server_container
 from bevel_tui.records.steps import ReleaseStep

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any, cast
 
-from bevel_tui.platforms.common import version_facts
-from bevel_tui.platforms.common.supported_node_versions import Version, format_version, parse_version
-from bevel_tui.platforms.common.version_facts import VERSION_PATCH
+from bevel_tui.platforms.common.versions import version_facts
+from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version, parse_version
+from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.node_versions import NEWEST_TAGS
 from bevel_tui.records.network import Network

@@ -8,13 +8,13 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common import certificate_names
 from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.platforms.common.supported_node_versions import (
+from bevel_tui.platforms.common.versions.supported_node_versions import (
     CANNOT_START,
     find_obstacle,
     parse_version,
     report_obstacle,
 )
-from bevel_tui.platforms.common.version_facts import read_limits
+from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda

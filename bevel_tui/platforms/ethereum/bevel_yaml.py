@@ -6,15 +6,15 @@ from typing import Any
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml, Node, Part, Reading, Writing, format_lookup
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
-from bevel_tui.platforms.common.supported_node_versions import find_obstacle
-from bevel_tui.platforms.common.version_facts import read_limits
+from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle
+from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.records import spelling_suggestions
 from bevel_tui.records.preset_problem import printable
+from bevel_tui.records.text import spelling_suggestions
 
 #: network.config.consensus -> platform.consensus
 CONSENSUS = {"besu": {"ibft": "ibft2", "qbft": "qbft", "clique": "clique"}, "quorum": {"ibft": "ibft", "qbft": "qbft"}}

@@ -1,9 +1,9 @@
-"""The versions of Besu and GoQuorum that can start with the choices of a preset. `common/versions.toml` has the limits."""
+"""The versions of Besu and GoQuorum that can start with the choices of a preset. `versions.toml` has the limits."""
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.supported_node_versions import Obstacle, find_obstacle, has_own_charts
-from bevel_tui.platforms.common.version_facts import read_current, read_limits
+from bevel_tui.platforms.common.versions.supported_node_versions import Obstacle, find_obstacle, has_own_charts
+from bevel_tui.platforms.common.versions.version_facts import read_current, read_limits
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 

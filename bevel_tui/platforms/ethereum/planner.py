@@ -24,8 +24,12 @@ from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera
 from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, KEYS_ONCE, STOP_SIGNAL
 from bevel_tui.platforms.ethereum.patches import table
-from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE, ROUTE_TIMEOUT
-from bevel_tui.platforms.ethereum.placeholder_tessera_charts import TESSERA_MODE, TESSERA_TABLES, THIRD_PARTY_PORT
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE, ROUTE_TIMEOUT
+from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import (
+    TESSERA_MODE,
+    TESSERA_TABLES,
+    THIRD_PARTY_PORT,
+)
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import (
     ADMINISTRATION_PORT,

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common import certificate_names, organizations
-from bevel_tui.platforms.common.supported_node_versions import report_obstacle
+from bevel_tui.platforms.common.versions.supported_node_versions import report_obstacle
 from bevel_tui.platforms.ethereum import names, node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators

@@ -24,8 +24,8 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.patch_names import VOTE_ADDRESS, VOTE_METHOD
-from bevel_tui.platforms.ethereum.placeholder_charts import HOOKS_IMAGE
-from bevel_tui.platforms.ethereum.placeholder_pods import VERSION
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import HOOKS_IMAGE
+from bevel_tui.platforms.ethereum.placeholders.placeholder_pods import VERSION
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases

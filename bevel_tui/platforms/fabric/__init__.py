@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
-from bevel_tui.platforms.common.version_facts import read_current
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_image
 from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS

@@ -3,8 +3,11 @@
 NEWEST=$(peer channel fetch newest /tmp/newest.block -o ${ORDERER_URL} -c ${CHANNEL_NAME} --tls --cafile ${ORDERER_CA} 2>&1 \
   | grep -o 'Received block: [0-9]*' | grep -o '[0-9]*$')
 for i in $(seq 600); do
-  HEIGHT=$(peer channel getinfo -c ${CHANNEL_NAME} 2>/dev/null | grep -o '"height":[0-9]*' | grep -o '[0-9]*$')
-  [ -n "${HEIGHT}" ] && [ "${HEIGHT}" -le "${NEWEST:-0}" ] || break
+  INFO=$(peer channel getinfo -c ${CHANNEL_NAME} 2>&1)
+  HEIGHT=$(echo "${INFO}" | grep -o '"height":[0-9]*' | grep -o '[0-9]*$')
+  # A peer refuses its own organization until it has the block in which that joined.
+  case "${INFO}" in *"access denied"*) HEIGHT=0 ;; esac
+  [ -n "${HEIGHT}" ] && [ -n "${NEWEST}" ] && [ "${HEIGHT}" -le "${NEWEST}" ] || break
   [ "$i" -gt 1 ] || echo "The peer has ${HEIGHT} blocks of ${CHANNEL_NAME} and fetches the others, up to number ${NEWEST}."
   sleep 1
 done

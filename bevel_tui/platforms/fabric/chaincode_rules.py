@@ -11,7 +11,7 @@ from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse,
 from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import UNUSABLE, Problem, YamlPath, error, warning
-from bevel_tui.records.spelling_suggestions import suggest_word
+from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: the way on for a collection whose organizations leave
 KEEP_COLLECTION = (

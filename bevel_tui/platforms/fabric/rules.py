@@ -10,7 +10,7 @@ from bevel_tui.platforms.fabric import chaincode_rules, names
 from bevel_tui.platforms.fabric.settings import Channel, Fabric
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
-from bevel_tui.records.spelling_suggestions import suggest_word
+from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: the limit for Fabric organizations and channel participants in network.yaml
 MOST_NAME = 12

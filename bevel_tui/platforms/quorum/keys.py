@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import secrets
 
-from bevel_tui.platforms.ethereum.placeholder_charts import QUORUM_KEYS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS
 
 #: the value of `KeysStep.keys`
 KIND = "quorum-node"

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.ethereum import placeholder_charts as ethereum
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
-from bevel_tui.platforms.ethereum.placeholder_charts import (
+from bevel_tui.platforms.ethereum.placeholders import placeholder_charts as ethereum
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
     ENTER_PEERS,
     PEERS_AT_ONCE,
     QUORUM,
@@ -18,8 +18,8 @@ from bevel_tui.platforms.ethereum.placeholder_charts import (
     fullname,
     tessera_name,
 )
-from bevel_tui.platforms.ethereum.placeholder_pods import VERSION, charts
-from bevel_tui.platforms.ethereum.placeholder_tessera_charts import tessera, tls
+from bevel_tui.platforms.ethereum.placeholders.placeholder_pods import VERSION, charts
+from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import tessera, tls
 from bevel_tui.platforms.ethereum.rpc_interfaces import LOCKED_ACCOUNT
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile

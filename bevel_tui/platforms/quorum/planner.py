@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.organizations import is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
-from bevel_tui.platforms.ethereum.placeholder_charts import QUORUM_KEYS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common import organizations
-from bevel_tui.platforms.common.supported_node_versions import find_obstacle, report_obstacle
-from bevel_tui.platforms.common.version_facts import read_limits
+from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle, report_obstacle
+from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network

@@ -17,7 +17,7 @@ from textual.widgets import DataTable, Static
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.shell import quoted
-from bevel_tui.records.text_files import replace_file
+from bevel_tui.records.text.text_files import replace_file
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import Tools
 from bevel_tui.ui.help import with_help

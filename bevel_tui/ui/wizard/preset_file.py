@@ -9,7 +9,7 @@ from bevel_tui.network import load
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_with_comments
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text_files import replace_file
+from bevel_tui.records.text.text_files import replace_file
 from bevel_tui.wizard.answers import Draft
 
 

@@ -13,7 +13,7 @@ from bevel_tui.network.bevel_yaml.read import Imported
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import refuse_new_network
-from bevel_tui.platforms.common.version_facts import read_current
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.records.errors import BevelError
 from tests.platforms.networks import CLUSTERS, document
 

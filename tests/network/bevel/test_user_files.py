@@ -13,8 +13,8 @@ from bevel_tui.network.bevel_yaml.read import read_network_yaml
 from bevel_tui.network.bevel_yaml.write import write_network_yaml
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
-from bevel_tui.platforms.common.supported_node_versions import find_obstacle
-from bevel_tui.platforms.common.version_facts import read_limits
+from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle
+from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.records.errors import BevelError
 
 

@@ -13,8 +13,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS
-from bevel_tui.platforms.common import version_facts
-from bevel_tui.platforms.common.version_facts import VERSION_PATCH
+from bevel_tui.platforms.common.versions import version_facts
+from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.records.steps import ReleaseStep
 from tests.platforms.networks import besu
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.besu import allowlist, containers, versions
 from bevel_tui.platforms.ethereum import patch_names
 from bevel_tui.platforms.ethereum.patches.table import HOLDS_TLS, INTERNAL, SHARED_ROWS
-from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE
 from bevel_tui.records.patches import Row
 
 ALLOWLIST, CURRENT_DEFAULTS = "allowlist", "current defaults"

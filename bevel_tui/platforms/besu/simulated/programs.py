@@ -13,7 +13,7 @@ from bevel_tui.platforms.besu.simulated import membership, release_refusals
 from bevel_tui.platforms.common.simulated import jobs
 from bevel_tui.platforms.common.simulated.jobs import vault_token
 from bevel_tui.platforms.ethereum.ledger import ledger_script
-from bevel_tui.platforms.ethereum.placeholder_charts import ENTER_PEERS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import ENTER_PEERS
 from bevel_tui.platforms.ethereum.simulated import ledger_pod, programs
 from bevel_tui.platforms.ethereum.simulated.programs import (
     NodeKey,

@@ -10,7 +10,7 @@ import json
 import tomllib
 from typing import Any
 
-from bevel_tui.platforms.common.supported_node_versions import Version, parse_version
+from bevel_tui.platforms.common.versions.supported_node_versions import Version, parse_version
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 #: an option -> the first version without it

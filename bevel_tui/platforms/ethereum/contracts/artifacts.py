@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.platforms.ethereum.ledger.abi import Abi, Entry, format_type, parse_hex
-from bevel_tui.records import text_files
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text import text_files
 
 #: bytes of a file; solc's output for a whole project has syntax trees
 _MAX_SIZE = 64 * text_files.MIB

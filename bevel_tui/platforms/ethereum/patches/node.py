@@ -10,7 +10,12 @@ from bevel_tui.platforms.ethereum.patch_names import (
     DROP_WS_MAPPING,
     STOP_SIGNAL,
 )
-from bevel_tui.platforms.ethereum.placeholder_charts import ENTER_PEERS, PEERS_AT_ONCE, ROUTE_TIMEOUT, ROUTE_TIMEOUT_MS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
+    ENTER_PEERS,
+    PEERS_AT_ONCE,
+    ROUTE_TIMEOUT,
+    ROUTE_TIMEOUT_MS,
+)
 from bevel_tui.records.chart_files import (
     Tree,
     UnexpectedError,

@@ -9,7 +9,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     CERTIFICATE_NAMES,
     STOP_SIGNAL,
 )
-from bevel_tui.platforms.ethereum.placeholder_tessera_charts import MEMBER_NUMBERS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import MEMBER_NUMBERS
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
 

@@ -22,7 +22,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import DetailValue
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.spelling_suggestions import suggest_word
+from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 __all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_contracts", "query", "read_client_files"]
 

@@ -14,11 +14,11 @@ from bevel_tui.platforms.fabric.definitions.sources import locate_source, read_s
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import View
-from bevel_tui.records import text_files
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path, printable
+from bevel_tui.records.text import text_files
 
 
 def choose_name(network: Network, source: ContractSource, preset_folder: Path | None = None) -> str:

@@ -128,7 +128,12 @@ def package_source_only(tree: Tree) -> Tree:
     return tree
 
 
-@define_patch(KEPT_APPROVAL, "fabric-chaincode-approve")
+@define_patch(
+    KEPT_APPROVAL,
+    "fabric-chaincode-approve",
+    revision=2,
+    reason="An organization that has just joined can approve before its peer has the channel's blocks, which fails.",
+)
 def kept_approval(tree: Tree) -> Tree:
     """Do not repeat an approval that the channel has.
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.ethereum import patch_names, placeholder_tessera_charts, rpc_interfaces
+from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.patches.table import (
     CLOSED,
     EXPOSED,
@@ -12,7 +12,8 @@ from bevel_tui.platforms.ethereum.patches.table import (
     TESSERA,
     WITHOUT_VAULT,
 )
-from bevel_tui.platforms.ethereum.placeholder_charts import PEERS_AT_ONCE
+from bevel_tui.platforms.ethereum.placeholders import placeholder_tessera_charts
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE
 from bevel_tui.platforms.quorum.placeholder_charts import DATA_VOLUME, PTM_URL, WS_UPGRADE
 from bevel_tui.records.patches import Row
 

@@ -12,7 +12,7 @@ import re
 from bevel_tui.platforms.common.simulated import jobs
 from bevel_tui.platforms.common.simulated.jobs import vault_token
 from bevel_tui.platforms.ethereum.ledger import ledger_script
-from bevel_tui.platforms.ethereum.placeholder_charts import ENTER_PEERS, QUORUM_KEYS
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import ENTER_PEERS, QUORUM_KEYS
 from bevel_tui.platforms.ethereum.simulated import ledger_pod, programs
 from bevel_tui.platforms.ethereum.simulated.managers import Refused, own_manager
 from bevel_tui.platforms.ethereum.simulated.programs import (

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES
-from bevel_tui.platforms.ethereum.placeholder_charts import (
+from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
     ALPINE_EXT,
     BESU,
     HOOKS_IMAGE,

@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.platforms.common.supported_node_versions import Version
-from bevel_tui.platforms.common.version_facts import read_programs, split_version
+from bevel_tui.platforms.common.versions.supported_node_versions import Version
+from bevel_tui.platforms.common.versions.version_facts import read_programs, split_version
 
 #: the version of Bevel's own build of a program, whose tag does not name it. It is older than the makers' images in use
 _BEVEL_BUILD: Version = (0,)

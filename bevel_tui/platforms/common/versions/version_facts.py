@@ -11,7 +11,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.platforms.common.supported_node_versions import Limit, Version, format_version, parse_version
+from bevel_tui.platforms.common.versions.supported_node_versions import Limit, Version, format_version, parse_version
 from bevel_tui.records.network import Network
 
 #: Begins the names of chart patches without which a version does not start. Adopted releases get them, too

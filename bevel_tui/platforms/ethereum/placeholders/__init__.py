@@ -1,0 +1,1 @@
+"""Reduced manifests of the charts that Besu and GoQuorum share."""
