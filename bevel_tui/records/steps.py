@@ -263,7 +263,7 @@ class SecretStep(Step):
     data: tuple[tuple[str, SecretValue | str], ...] = ()
     #: a pod that reads the Secret only when it starts; it is replaced when the content changes
     applied_by: ObjectRef | None = None
-    #: why a running network cannot apply other content; empty if it can
+    #: why a running network cannot apply other content; empty if it can. Such a Secret is kept with the data
     fixed_reason: str = ""
 
 

@@ -89,6 +89,8 @@ async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, mo
         verdicts = [bool(await site.list_refusals(document)) for document in refused]
         assert (await site.run(api.destroy, base)).exit_code == 0
         assert verdicts == [bool(await site.list_refusals(document)) for document in refused] == [True] * len(refused)
+        monkeypatch.setenv("A", "another")
+        assert await site.list_refusals(base)
 
 
 async def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):

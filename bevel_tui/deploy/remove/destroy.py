@@ -50,7 +50,7 @@ from bevel_tui.kube.guarded_client import may_identify_ledger
 from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
-from bevel_tui.records.steps import DnsStep, KeysStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import DnsStep, KeysStep, NamespaceStep, ObjectRef, ReleaseStep, SecretStep, Step
 
 __all__ = ["Removal", "destroy_body", "found_releases", "in_order", "is_present", "removal_needs", "removal_order"]
 
@@ -210,7 +210,8 @@ async def is_present(run: Run, step: Step, found: Found, *, purge: bool) -> bool
             return namespace is not None and is_ours(namespace, run.plan.network_name)
         ref = step_object(step)
         obj = await access.client.get(ref) if ref is not None else None
-        if isinstance(step, KeysStep) and not purge:
+        belongs_to_data = isinstance(step, KeysStep) or (isinstance(step, SecretStep) and bool(step.fixed_reason))
+        if belongs_to_data and not purge:
             return False
         return obj is not None and is_ours(obj, run.plan.network_name)
     except ApiError as error:
