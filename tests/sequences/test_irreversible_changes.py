@@ -197,7 +197,7 @@ async def test_kept_records_survive_rollbacks_and_other_networks(operator: Opera
     operator.write_preset(
         {**renamed, "organizations": [{**own["organizations"][0], "cluster": "eu"}]}, "east is named eu"
     )
-    await agree(operator, "Name cluster eu east again")
+    await refuse(operator, "Name cluster eu east again")
 
     def lose_keys(request: Any) -> None:
         if request.method == "POST" and request.path.endswith("/leases"):

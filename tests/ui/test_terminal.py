@@ -63,7 +63,7 @@ def start_to_review(screen: Terminal) -> None:
     screen.wait("2 of 2 selected", "bevel-west ● ready")
     for words in (
         "Ethereum for organizations",
-        "the firewall for west: 80, 15010",
+        "the firewall for east, west: 80, 15010",
         "supplychain (founder)",
         "DNS mode",
     ):
