@@ -163,7 +163,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     assert [key for key in left if key[1] == "PersistentVolumeClaim"]
     assert ("bevel-east", "Secret", "supplychain-bes", "besu-node-validator-1-keys") in left
     repeated = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes")
-    assert f"bevel-tui destroy {PRESET} --kubeconfig {kubeconfig} --purge-data" in repeated.stdout
+    assert f"bevel-tui destroy --preset {PRESET} --kubeconfig {kubeconfig} --purge-data" in repeated.stdout
     purged = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "--purge-data")
     assert purged.returncode == 0, purged.stderr
     left = asyncio.run(objects(kubeconfig))

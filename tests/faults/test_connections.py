@@ -160,6 +160,11 @@ data:
     }
     update_peers_configmap
 """
+#: as besu-node annotates its pod
+ANNOTATIONS = b"""{{- if false }}
+  prometheus.io/scrape: "true"
+{{- end }}
+"""
 
 
 def repository(scene: Scene) -> Web:
@@ -173,6 +178,7 @@ def repository(scene: Scene) -> Web:
         if step.patches:
             tree |= {"templates/ws.yaml": WEBSOCKETS, "templates/commands.yaml": COMMANDS}
             tree |= {"templates/node-hooks-pre-install.yaml": PEERS}
+            tree |= {"templates/node-statefulset.yaml": ANNOTATIONS}
         data = pack(tree, step.chart)
         web.pages[f"/{step.chart}.tgz"] = data
         entries[step.chart] = [

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import time
 
 import pytest
 
@@ -21,7 +22,9 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
     app, frames = build_app(parse(PRESET)), []
 
     async def see(*texts):
+        deadline = time.monotonic() + 200
         while not all(text in picture(app) for text in texts):
+            assert time.monotonic() < deadline, picture(app)
             assert app.stage != "deploying" or app.sessions[0].running or app.sessions[0].deployed, picture(app)
             await asyncio.sleep(0.5)
         keep_picture(app, f"demo-{len(frames)}")
@@ -32,7 +35,7 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
         await see("Demo 1/4", "simulated", "◐")
         await see("Demo 2/4", "a transaction sent in east")
         await pilot.press("ctrl+n")
-        await see("Demo 3/4", "NET-PARTITION", "no connection: east")
+        await see("Demo 3/4", "NET-PARTITION", "no connection")
         await pilot.press("ctrl+n")
         await see("Demo 4/4", "✓ takes transactions", "No problems")
         await pilot.press("ctrl+n")

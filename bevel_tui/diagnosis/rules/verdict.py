@@ -30,6 +30,7 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 Answer = Literal["yes", "no", "unknown"]
 #: ids of checks
 WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
+_OTHER_LEDGER = ("ledger-other-genesis", "ledger-other-chain")
 #: the most nodes that a sentence names
 _NAMED = 3
 
@@ -136,7 +137,9 @@ class _Judge:
         self._by_node = {state.node: state for state in states}
         self._ready = {state.node for state in states if state.state == "ready"}
         self._possible = {state.node for state in states if state.state != "down"}
-        self.links = find_broken_links(shape, states)
+        # nodes of different ledgers refuse each other over a link that works
+        has_two_ledgers = any(check.code in _OTHER_LEDGER for check in snapshot.checks)
+        self.links = frozenset() if has_two_ledgers else find_broken_links(shape, states)
 
     def judge_services(self) -> Iterator[Verdict]:
         """One verdict for each consensus and each contract. The access of a single organization does not count."""
