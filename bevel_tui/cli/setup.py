@@ -102,7 +102,11 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
 
     runs = [session for session in app.sessions if session.deployment is not None and not session.deployment.check]
     if runs:
-        closing(results(), runs[-1].view, preset=setup.saved, report=runs[-1].report, steps=runs[-1].next_steps())
+        # a repair has no file, and after a rehearsal only the file leads on
+        rehearsals = [run for run in runs if run.deployment and run.deployment.rehearsal and run.deployment.preset]
+        is_repair = runs[-1].deployment is not None and runs[-1].deployment.is_stored
+        steps = (rehearsals if is_repair and rehearsals else runs)[-1].next_steps()
+        closing(results(), runs[-1].view, preset=setup.saved, report=runs[-1].report, steps=steps)
     elif setup.saved is not None and setup.saved_now:
         sys.stdout.write(f"Saved {setup.saved}. To deploy it:\n  {setup.command()}\n")
 
