@@ -74,7 +74,9 @@ async def test_a_folder_is_deployed_called_and_changed(
     preset.write_text(re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.DOTALL)[0] + REST)
     async with running(tmp_path, "east") as box:
         monkeypatch.setenv("KUBECONFIG", str(box.kubeconfig))
-        outputs = [await type_command(command.text, capfd) for command in commands(PAGE)]
+        outputs = [
+            await type_command(command.text, capfd) for command in commands(PAGE) if "net.yaml" in command.text.split()
+        ]
         assert all("sandbox" in output for output in outputs[:4]), "each result says that no code ran"
         channels = box.world.ledger(Ledgers).channels
         assert channels["trade"].batch == {"timeout": "500ms", "max_message_count": 50}

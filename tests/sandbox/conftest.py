@@ -168,7 +168,7 @@ class Rehearsal:
         finished = {name: asyncio.Event() for name in steps}
         # a network that has grown needs more passwords
         self.done -= {step.id for step in self.plan.steps if isinstance(step, PasswordsStep)}
-        for name in self.done:
+        for name in self.done & steps.keys():
             finished[name].set()
 
         async def one(step: Any) -> None:

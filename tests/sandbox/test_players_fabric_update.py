@@ -22,7 +22,12 @@ JOB = "allchannel-update-1"
 
 def with_broker(network: Network) -> Network:
     broker = Organization(name="broker", cluster="east", fabric=FabricRoles(peers=1))
-    channel = Channel(name="allchannel", participants=("supplychain", "carrier", "broker"), creator="carrier")
+    channel = Channel(
+        name="allchannel",
+        participants=("supplychain", "carrier", "broker"),
+        creator="carrier",
+        batch=network.platform.channels[0].batch,
+    )
     platform = network.platform.model_copy(update={"channels": (channel,)})
     return network.model_copy(update={"organizations": (*network.organizations, broker), "platform": platform})
 

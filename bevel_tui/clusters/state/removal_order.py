@@ -16,6 +16,11 @@ from bevel_tui.records.steps import (
 )
 
 
+def is_kept_with_data(step: Step) -> bool:
+    """Whether a step's Secret has keys, or a password without which the keys cannot be read."""
+    return isinstance(step, KeysStep) or (isinstance(step, SecretStep) and bool(step.fixed_reason))
+
+
 def removal_order(steps: Iterable[Step]) -> tuple[Step, ...]:
     """Return the steps that can be removed, each before the steps that it needed."""
     return tuple(

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state.removal_order import cluster_of
+from bevel_tui.clusters.state.removal_order import cluster_of, is_kept_with_data
 from bevel_tui.clusters.volume_claims import claims_of, has_existing_data
 from bevel_tui.deploy.decide import destructive_changes
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
@@ -23,7 +23,7 @@ from bevel_tui.kube.guarded_client import is_irreplaceable
 from bevel_tui.network.model import Organization
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.objects import Object, get_name
-from bevel_tui.records.steps import KeysStep, NamespaceStep, ReleaseStep, Step
+from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
 
 
 async def list_for_deployment(run: Run, removed: Sequence[Step]) -> list[IrreversibleChange]:
@@ -108,7 +108,9 @@ async def _list_removals(
         IrreversibleChange(kind="remove-shared", steps=(step.id,), owner=run.shared.used_by(step) or "")
         for step in removed
     ]
-    copies = [step for step in removed if not isinstance(step, ReleaseStep | KeysStep | NamespaceStep)]
+    copies = [
+        step for step in removed if not isinstance(step, ReleaseStep | NamespaceStep) and not is_kept_with_data(step)
+    ]
     deleted = [step for step in (removed if purge else copies) if step.id not in spared]
     changes.append(IrreversibleChange(kind="delete-data", steps=tuple(step.id for step in deleted)))
     unshared = [step for step in present if not run.shared.used_by(step)]

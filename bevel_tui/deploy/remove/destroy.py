@@ -26,7 +26,14 @@ from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
-from bevel_tui.clusters.state.removal_order import cluster_of, in_order, removal_needs, removal_order, step_object
+from bevel_tui.clusters.state.removal_order import (
+    cluster_of,
+    in_order,
+    is_kept_with_data,
+    removal_needs,
+    removal_order,
+    step_object,
+)
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.clusters.wait_until_gone import until_gone
@@ -50,7 +57,7 @@ from bevel_tui.kube.guarded_client import may_identify_ledger
 from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
-from bevel_tui.records.steps import DnsStep, KeysStep, NamespaceStep, ObjectRef, ReleaseStep, SecretStep, Step
+from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 __all__ = ["Removal", "destroy_body", "found_releases", "in_order", "is_present", "removal_needs", "removal_order"]
 
@@ -210,8 +217,7 @@ async def is_present(run: Run, step: Step, found: Found, *, purge: bool) -> bool
             return namespace is not None and is_ours(namespace, run.plan.network_name)
         ref = step_object(step)
         obj = await access.client.get(ref) if ref is not None else None
-        belongs_to_data = isinstance(step, KeysStep) or (isinstance(step, SecretStep) and bool(step.fixed_reason))
-        if belongs_to_data and not purge:
+        if is_kept_with_data(step) and not purge:
             return False
         return obj is not None and is_ours(obj, run.plan.network_name)
     except ApiError as error:
