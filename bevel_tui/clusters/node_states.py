@@ -107,6 +107,8 @@ class NodeReader:
             return ()
         blank = LedgerFigures(node.cluster, node.organization, node.release, asked=time.time())
         access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
+        if access is not None and not isinstance(access.client, KubeClient):
+            return ()  # a cluster in memory has no nodes that answer
         if access is not None and isinstance(access.client, KubeClient) and workloads:
             seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
             with suppress(ApiError, ProbeError, OSError):

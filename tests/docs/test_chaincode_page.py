@@ -75,7 +75,7 @@ async def test_a_folder_is_deployed_called_and_changed(
     async with running(tmp_path, "east") as box:
         monkeypatch.setenv("KUBECONFIG", str(box.kubeconfig))
         outputs = [
-            await type_command(command.text, capfd) for command in commands(PAGE) if "net.yaml" in command.text.split()
+            await type_command(command.text, capfd) for command in commands(PAGE) if "--registry" not in command.text
         ]
         assert all("sandbox" in output for output in outputs[:4]), "each result says that no code ran"
         channels = box.world.ledger(Ledgers).channels

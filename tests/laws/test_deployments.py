@@ -98,8 +98,11 @@ async def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):
         change(BASES["besu"], *ONE_CLUSTER, ("platform.version", version))
         for version in ("23.10.2", "26.10.99", "26.10.2")
     )
+    faults = ["image-missing:*:26.10.99"]
     async with (
-        serve([ClusterSpec("c-east")], speed=50, state_dir=tmp_path, domains=["east.example.test"]) as running,
+        serve(
+            [ClusterSpec("c-east")], speed=50, state_dir=tmp_path, domains=["east.example.test"], faults=faults
+        ) as running,
         await KubeClient.connect("c-east", str(running.kubeconfig)) as client,
     ):
         site = Site(client, str(running.kubeconfig))
