@@ -44,22 +44,29 @@ OUTSIDE = {
 _OTHER_LEDGERS = r"\[(quorum|indy|corda|substrate)"
 #: long cases that repeat a tested mechanism with another network or size, as patterns for their ids
 REPEATED = {
+    "adopt/test_corda.py": "enterprise_nodes",
     "adopt/test_quorum.py": "two_clusters_grow",
+    "backup/test_fabric_restored.py": "orderer_returns",
     "backup/test_lost_cluster_restored.py": _OTHER_LEDGERS,
-    "cli/test_growth.py": "quorum_network",
-    "cli/test_handoff.py": r"\[(quorum|corda|substrate)",
+    "cli/test_growth.py": "quorum_network|new_ledger_or_moved|two_networks_share",
+    "cli/test_handoff.py": _OTHER_LEDGERS,
     "cluster/test_adopt.py": "stays_and_grows",
-    "cluster/test_adopt_in_two_clusters.py": _OTHER_LEDGERS,
-    "cluster/test_presets.py": r"\[(besu-two-clusters|fabric-multi-orderer|indy-one-cluster)",
+    "cluster/test_adopt_in_two_clusters.py": "",
+    "cluster/test_cut.py": "",
+    "cluster/test_kill.py": "",
+    "cluster/test_presets.py": r"\[(?!fabric-chaincode)",
     "deploy/test_gateway_names.py": r"domain_auto.*\[besu",
     "deploy/test_killed.py": r"\[(?!(besu|fabric)-two-clusters)",
     "deploy/test_upgrades_keep_consensus.py": r"\[(fabric-two-two|quorum|substrate)",
-    "diagnosis/test_remedies_heal.py": "rollout_of_everything",
-    "faults/test_lost_validators.py": r"\[quorum",
+    "diagnosis/test_remedies_heal.py": r"rollout_of_everything|\[2024",
+    "faults/test_besu_consortium.py": "an_old_network|founded_restored",
+    "faults/test_lost_validators.py": r"\[quorum|silent_ledger|new_ledger_begins|one_replaced",
     "renewal/test_next_year.py": r"\[corda.* with Vault",
     "sandbox/test_whole.py": r"\[.*-one-cluster",
-    "sequences/test_sequences.py": r"\[(corda-enterprise|fabric-1-destroy|\w+-1-delete-keys/\d+]|besu-1-(scale|uninstall|backup))",
-    "ui/test_walk.py": r"\[140x45",
+    "security/test_canaries.py": _OTHER_LEDGERS,
+    "sequences/test_irreversible_changes.py": "backup_of_another_ledger",
+    "sequences/test_sequences.py": r"\[(corda|indy|substrate|fabric-1-destroy|\w+-1-delete-keys/\d+]|besu-1-(scale|uninstall|backup|run-two|restore|follow))",
+    "ui/test_walk.py": r"\[140x45|closed_and_restored",
 }
 
 

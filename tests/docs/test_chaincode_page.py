@@ -77,7 +77,7 @@ async def test_a_folder_is_deployed_called_and_changed(
         outputs = [
             await type_command(command.text, capfd) for command in commands(PAGE) if "--registry" not in command.text
         ]
-        assert all("sandbox" in output for output in outputs[:4]), "each result says that no code ran"
+        assert all("sandbox" in output.lower() for output in outputs[:4]), "each result says that no code ran"
         channels = box.world.ledger(Ledgers).channels
         assert channels["trade"].batch == {"timeout": "500ms", "max_message_count": 50}
         assert channels["audit"].batch == {}
