@@ -43,7 +43,7 @@ def run(tmp_path):
 
 @pytest.mark.sandbox
 def test_invented_platform_deploys_in_the_sandbox(run):
-    done = run("deploy", "--preset", "stones.yaml", "--sandbox", "--speed", "20")
+    done = run("deploy", "--preset", "stones.yaml", "--sandbox", "--speed", "20", "-o", "plain")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "quarry-2" in done.stdout
     assert "all 3 pebbles lie still" in done.stdout

@@ -5,6 +5,7 @@ change:
 expect:
   change:
     east/supplychain-bes/member-supplychain-1:
+    - global.containerChanges
     - tessera.enabled
     - tessera.storage
     - tessera.tessera
