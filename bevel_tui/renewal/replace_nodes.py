@@ -111,20 +111,20 @@ async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[Node])
 
 async def replace_pod(access: Access, namespace: str, workload: str, seconds: float | None = None) -> None:
     """Delete the pod of a StatefulSet with one replica and wait until the new pod is ready. Raises BevelError."""
-    client, name, seconds = access.client, f"{workload}-0", seconds or _READY
+    client, name = access.client, f"{workload}-0"
     ref = ObjectRef("v1", "Pod", name, namespace)
     try:
         old = await client.get(ref)
         uid = str(old["metadata"]["uid"]) if old else ""
         if old:
             await client.delete(ref, uid=uid)
-        async with asyncio.timeout(seconds):
+        async with asyncio.timeout(seconds or _READY):
             async for _, pod in client.watch("v1", "Pod", namespace, fields=f"metadata.name={name}"):
                 conditions = get_status(pod).get("conditions") or ()
                 ready = any(c.get("type") == "Ready" and c.get("status") == "True" for c in conditions)
                 if pod and pod["metadata"].get("uid") != uid and ready:
                     return
     except TimeoutError:
-        raise renewal_error(f"Pod {namespace}/{name} was not ready within {seconds:.0f} s.") from None
+        raise renewal_error(f"Pod {namespace}/{name} was not ready within {seconds or _READY:.0f} s.") from None
     except ApiError as error:
         raise renewal_error(f"Pod {namespace}/{name} cannot be replaced: {error.message}") from None
