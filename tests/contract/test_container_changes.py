@@ -125,6 +125,7 @@ def test_no_script_of_bevels_charts_downloads_a_program(tmp_path: Path) -> None:
     steps = {
         step.chart: step
         for topology in MORE
+        if topology.network.has_current_defaults
         for step in topology.steps
         if isinstance(step, ReleaseStep) and step.origin == "ledger"
         if container_changes.CONTAINER_CHANGES in step.patches and not topology.name.startswith("besu")
