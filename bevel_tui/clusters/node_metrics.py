@@ -10,12 +10,10 @@ import asyncio
 import time
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.clusters.metrics_page import read_metrics_page
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.kube.client import ApiError, KubeClient
-from bevel_tui.kube.port_forward import forward_port
-from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.http import http
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
 
 #: seconds for one node
@@ -40,8 +38,10 @@ async def read_node_metrics(
         if not state.pod or state.node.role not in metrics.roles or state.cluster not in clients or place in refused:
             return ()
         try:
-            async with limit, asyncio.timeout(_PATIENCE):
-                page = await _read_page(clients[state.cluster], state, metrics.port)
+            async with limit:
+                page = await read_metrics_page(
+                    clients[state.cluster], state.node.namespace, state.pod, metrics.port, _PATIENCE
+                )
         except (ApiError, ProbeError, OSError) as error:
             if isinstance(error, ApiError) and error.status == 403:
                 refused.add(place)
@@ -51,10 +51,3 @@ async def read_node_metrics(
 
     answers = await asyncio.gather(*map(read_node, list_node_states(snapshot, network)))
     return tuple(figures for answer in answers for figures in answer)
-
-
-async def _read_page(client: KubeClient, state: NodeState, port: int) -> str:
-    async with forward_port(client, state.node.namespace, state.pod, port) as local_port:
-        target = Target("localhost", local_port, "127.0.0.1", Dialer(), _PATIENCE)
-        response = await http(target, None, False, {}, path="/metrics")
-    return response.text if response.status == 200 else ""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -12,6 +11,7 @@ from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.metrics_page import read_metrics_page
 from bevel_tui.clusters.node_roles import (
     START_REPORT,
     count_led_channels,
@@ -22,15 +22,13 @@ from bevel_tui.clusters.node_roles import (
     reports_start,
 )
 from bevel_tui.kube.client import ApiError, KubeClient
-from bevel_tui.kube.port_forward import forward_port
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State, sees_everybody
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.http import http
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Object, find_condition, find_owner, has_ready_condition, parse_time
 from bevel_tui.records.snapshot import LedgerFigures
@@ -107,17 +105,14 @@ class NodeReader:
             return ()
         blank = LedgerFigures(node.cluster, node.organization, node.release, asked=time.time())
         access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
-        if access is not None and not isinstance(access.client, KubeClient):
-            return ()  # a cluster in memory has no nodes that answer
-        if access is not None and isinstance(access.client, KubeClient) and workloads:
-            seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
-            with suppress(ApiError, ProbeError, OSError):
-                async with (
-                    asyncio.timeout(seconds),
-                    forward_port(access.client, node.namespace, pod, metrics.port) as port,
-                ):
-                    target = Target("localhost", port, "127.0.0.1", Dialer(), seconds)
-                    return metrics.read_page((await http(target, None, False, {}, path="/metrics")).text, blank)
+        if access is not None:
+            if not isinstance(access.client, KubeClient):
+                return ()  # a cluster in memory has no nodes that answer
+            if workloads:
+                seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
+                with suppress(ApiError, ProbeError, OSError):
+                    page = await read_metrics_page(access.client, node.namespace, pod, metrics.port, seconds)
+                    return metrics.read_page(page, blank)
         facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
         return metrics.read_facts(facts, blank)
 
