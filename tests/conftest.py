@@ -18,7 +18,13 @@ from tests.stories import Story
 pytest_plugins = ["tests.timing", "tests.selection"]
 
 # Machines are noisy: how long an example takes is a benchmark's business, not a test's.
-settings.register_profile("bevel-tui", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+# A commit gets the same examples in every run. BEVEL_TUI_EXPLORE=1 draws new ones.
+settings.register_profile(
+    "bevel-tui",
+    deadline=None,
+    suppress_health_check=[HealthCheck.too_slow],
+    derandomize=not os.environ.get("BEVEL_TUI_EXPLORE"),
+)
 settings.load_profile("bevel-tui")
 
 

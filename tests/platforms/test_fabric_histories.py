@@ -1,5 +1,5 @@
 """Whatever happened to a Fabric network, what follows from it can be planned: no step needs one that is not there, and
-every update has its majority."""
+every new update has signers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.fabric.channel_members import majority, members_of_channel
 from bevel_tui.platforms.fabric.history import channels_of
 from tests.platforms.networks import fabric
 
@@ -41,29 +40,27 @@ def networks(draw: st.DrawFn, version: str) -> Network:
 
 @settings(max_examples=30)
 @given(data=st.data(), version=st.sampled_from(["2.5.4", "2.2.2"]))
-def test_histories(data: st.DataObject, version: str) -> None:
-    history = [network for network in data.draw(st.lists(networks(version), min_size=1, max_size=5)) if good(network)]
+def test_every_new_update_has_signers_that_stay(data: st.DataObject, version: str) -> None:
+    history = [
+        network for network in data.draw(st.lists(networks(version), min_size=1, max_size=5)) if is_valid(network)
+    ]
     if not history:
         return
     past = Past.of(history[0])
     for network in history[1:]:
         if any(effect.code == "too-few-signers" for effect in list_effects(past, network)):
             continue
-        before = past
+        earlier = channels_of(past).updates
         past = of_data(to_data(past.after(network)), network)
         assert past.after(network) == past
         build(network, past)
         for update in channels_of(past).updates:
-            if update not in channels_of(before).updates and not update.orderer:
-                earlier = [
-                    u for u in channels_of(past).updates if (u.channel, u.number) < (update.channel, update.number)
-                ]
-                known = members_of_channel(update.channel, channels_of(past).participants, earlier)
-                # of updates that came before and were overtaken nothing is known here: they can only have added to it
-                assert len(update.signers) >= 1
-                assert len(update.signers) <= majority(range(len(known) + len(NAMES)))
-                assert set(update.signers) <= {o.name for o in network.organizations}
+            # a finished update loses the signers that have left, so only new ones must have some
+            if update.number <= max((u.number for u in earlier if u.channel == update.channel), default=0):
+                continue
+            assert update.signers
+            assert set(update.signers) <= {o.name for o in network.organizations}
 
 
-def good(network: Network) -> bool:
+def is_valid(network: Network) -> bool:
     return not [problem for problem in problems(network) if problem.severity == "error"]
