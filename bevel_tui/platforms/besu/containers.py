@@ -50,7 +50,7 @@ def change_genesis_containers(step: ReleaseStep) -> ReleaseStep:
         "delete-genesis": WITH_TOOLS,
         BEVEL_ALPINE: WITH_TOOLS,
     }
-    return change_containers(replace(step, patches=(*step.patches, *([OWN_KEY_TOOL] if is_founder else []))), changes)
+    return change_containers(step, changes)
 
 
 def change_node_containers(step: ReleaseStep, *, has_tessera: bool) -> ReleaseStep:

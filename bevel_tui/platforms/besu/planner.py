@@ -9,7 +9,7 @@ from typing import Any, cast
 
 from bevel_tui.platforms.besu import containers, placeholder_charts, versions
 from bevel_tui.platforms.besu.corrections import correct_node
-from bevel_tui.platforms.besu.genesis import GENESIS_ADDITIONS, build_additions
+from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.patches import table
@@ -72,6 +72,7 @@ class _Planner(EthereumPlanner):
     name = "besu"
     title = "Besu"
     node_rows = table.NODE_ROWS
+    genesis_rows = table.GENESIS_ROWS
     version = VERSION
     behaviours = BEHAVIOURS
 
@@ -100,6 +101,7 @@ class _Planner(EthereumPlanner):
             **super().list_traits(organization, release),
             **dict.fromkeys(for_version, True),
             table.ALLOWLIST: bool(self.besu.node_allowlist),
+            table.ADDITIONS: bool(build_additions(self.besu)),
             table.CURRENT_DEFAULTS: self.network.has_current_defaults,
         }
 
@@ -113,7 +115,7 @@ class _Planner(EthereumPlanner):
         additions = build_additions(self.besu)
         if additions and "rawGenesisConfig" in step.values:
             values = {**step.values, "rawGenesisConfig": {**step.values["rawGenesisConfig"], "additions": additions}}
-            step = replace(step, values=values, patches=(*step.patches, GENESIS_ADDITIONS))
+            step = replace(step, values=values)
         return containers.change_genesis_containers(step) if self.network.has_current_defaults else step
 
     def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:

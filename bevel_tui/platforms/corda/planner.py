@@ -16,14 +16,13 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
 from bevel_tui.platforms.corda import names, notary_registration, placeholder_charts
-from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS, NO_ADMIN_ROUTES, part_name
+from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS, part_name
 from bevel_tui.platforms.corda.passwords import ADMIN, RPC
 from bevel_tui.platforms.corda.placeholder_charts import HANDED
 from bevel_tui.platforms.corda.placeholder_node_chart import (
     NODE_INFO_CONTAINER,
     REGISTRATION_CHECKED,
     STORE_KEYS_CONTAINER,
-    TOKENLESS_LOGS,
 )
 from bevel_tui.platforms.corda.placeholder_pods import BEHAVIOURS
 from bevel_tui.platforms.corda.release_builder import Ports
@@ -134,7 +133,6 @@ class _Planner(CordaPlanner):
             release,
             values,
             *(("tls",) if self.exposed else ()),
-            patches=(AUTHORITY_DAYS, NO_ADMIN_ROUTES) if organization.is_closed else (AUTHORITY_DAYS,),
             policy={"passwords": (database, admin)},
             needs=(self.init(organization), *release_steps.gateway_needs(network, organization.cluster)),
             produces=(
@@ -156,9 +154,6 @@ class _Planner(CordaPlanner):
         stop."""
         notaries = (*self.notaries, *self.registration_ids) if release.role == "node" else ()
         return (*self.founders("network-service"), *self.reachable, *notaries)
-
-    def node_patches(self, organization: Organization) -> tuple[str, ...]:
-        return (REGISTRATION_CHECKED, TOKENLESS_LOGS) if organization.is_closed else (REGISTRATION_CHECKED,)
 
     def node_policy(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
         make_variable, name = self.passwords(organization).make_variable, release.name

@@ -18,13 +18,14 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_policy import PasswordVariable, apply_pod_policy
 from bevel_tui.platforms.common.step_ids import secret_id
 from bevel_tui.platforms.corda import names
-from bevel_tui.platforms.corda.chart_parts import CERTIFICATE_DAYS, HOOK_PULL_SECRET
 from bevel_tui.platforms.corda.names import P2P_ROUTE
 from bevel_tui.platforms.corda.passwords import Passwords
+from bevel_tui.platforms.corda.patches import table
 from bevel_tui.platforms.corda.release_builder import P2P_PORT, CordaView, Ports
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
+from bevel_tui.records.patches import select_patches
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
     HandoffStep,
@@ -79,10 +80,6 @@ class CordaPlanner(CordaView, ABC):
         """The releases and handoffs that a notary or node needs, except the namespace's first release."""
 
     @abstractmethod
-    def node_patches(self, organization: Organization) -> tuple[str, ...]:
-        """Patches for a node's chart, in addition to the common ones."""
-
-    @abstractmethod
     def node_policy(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
         """The arguments of `apply_pod_policy` for a node of a closed organization."""
 
@@ -133,10 +130,12 @@ class CordaPlanner(CordaView, ABC):
     ) -> ReleaseStep:
         """A release of a chart of Bevel. `sub_charts` also get the pull secret. `policy` has the arguments of
         `apply_pod_policy`, which is applied if the organization is closed."""
-        patches = [CERTIFICATE_DAYS] if "tls" in values and self.exposed else []
-        if self.network.registry is not None and release.chart in ("corda-network-service", "corda-node", "cenm"):
-            patches.append(HOOK_PULL_SECRET)
-        patches += more.pop("patches", ())
+        traits = {
+            table.CLOSED: organization.is_closed,
+            table.EXPOSED: self.exposed,
+            table.OWN_REGISTRY: self.network.registry is not None,
+        }
+        patches = select_patches(table.BY_CHART.get(release.chart, ()), traits)
         chart = self.behaviours[release.chart]
         step = ReleaseStep(
             id=self.id(organization, release.name),
@@ -231,7 +230,6 @@ class CordaPlanner(CordaView, ABC):
                 *self.tls_products(namespace, f"{release.name}-tls-certs"),
             ),
             endpoints=(self.node_endpoint(organization, release),),
-            patches=self.node_patches(organization),
             policy=self.node_policy(organization, release),
             lane=self.node_lane(organization, release),
         )

@@ -15,10 +15,10 @@ from urllib.parse import urlsplit
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
-from bevel_tui.platforms.common.pod_policy import NO_TRACING, PasswordVariable
+from bevel_tui.platforms.common.pod_policy import PasswordVariable
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
 from bevel_tui.platforms.corda import names as corda
-from bevel_tui.platforms.corda.chart_parts import ADVERTISED_PORT, DOORMAN_TLS, NMS_TLS, PASSWORD_VARIABLES
+from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.names import CENM_PORT
 from bevel_tui.platforms.corda.passwords import RPC, STORED_SAMPLES
@@ -145,7 +145,6 @@ class _Planner(CordaPlanner):
             values,
             *SERVICE_IMAGES,
             *(("tls",) if self.exposed else ()),
-            patches=(NO_TRACING,) if organization.is_closed else (),
             policy={},
             needs=first,
             produces=(
@@ -161,9 +160,6 @@ class _Planner(CordaPlanner):
         """Notaries register before the network map exists. Nodes register after that."""
         role = "network-service" if release.role == "notary" else "network-map"
         return (*self.founders(role), *self.reachable, *(handoff.id for handoff in self.handoffs(organization)))
-
-    def node_patches(self, organization: Organization) -> tuple[str, ...]:
-        return (ADVERTISED_PORT, PASSWORD_VARIABLES) if organization.is_closed else (ADVERTISED_PORT,)
 
     def node_policy(self, organization: Organization, release: NamedRelease) -> dict[str, Any]:
         return {

@@ -91,6 +91,7 @@ class EthereumPlanner(ABC):
     #: the program's name in texts for users
     title: ClassVar[str]
     node_rows: ClassVar[tuple[Row, ...]]
+    genesis_rows: ClassVar[tuple[Row, ...]]
     version: ClassVar[str]
     behaviours: ClassVar[Mapping[str, ChartBehaviour]]
 
@@ -145,16 +146,12 @@ class EthereumPlanner(ABC):
         """A node's release with the platform's last changes before the pod policy."""
         return step
 
-    def genesis_patches(self) -> tuple[str, ...]:
-        """Patches for the chart of the founder's genesis."""
-        return ()
-
     def earlier_genesis_patches(self) -> tuple[tuple[str, ...], ...]:
-        """The values of `genesis_patches` in earlier versions of bevel-tui, newest first."""
+        """The patches of the founder's genesis in earlier versions of bevel-tui, newest first."""
         return ()
 
     def list_traits(self, organization: Organization, release: NamedRelease) -> dict[str, bool]:
-        """The traits by which `node_rows` choose the patches of a node."""
+        """The traits by which `node_rows` and `genesis_rows` choose the patches of a release."""
         access = choose_rpc_access(self.network, organization)
         return {
             table.CLOSED: organization.is_closed,
@@ -291,7 +288,9 @@ class EthereumPlanner(ABC):
             chart_version=self.version,
             values=shared_chart_values.with_images(network, values, "bevel-vault-mgmt"),
             files=tuple(h.target_file for h in handoffs if h.target_file),
-            patches=(*(() if handoffs else self.genesis_patches()), *release_steps.common_patches(network)),
+            patches=select_patches(
+                self.genesis_rows, {**self.list_traits(organization, release), table.FOUNDER: not handoffs}
+            ),
             produces=() if handoffs else self.genesis_products(namespace, validators),
         )
         step = self.adapt_genesis(step)

@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
 from bevel_tui.platforms.ethereum.names import ethereum_roles
-from bevel_tui.platforms.ethereum.patch_names import VOTE_ADDRESS, VOTE_METHOD
+from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import HOOKS_IMAGE
 from bevel_tui.platforms.ethereum.placeholders.placeholder_pods import VERSION
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
@@ -31,6 +31,7 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
+from bevel_tui.records.patches import select_patches
 from bevel_tui.records.pod_behaviour import ChartBehaviour, describe_pods, job_container
 from bevel_tui.records.steps import EarlierForm, ObjectRef, ObjectValue, ReleaseStep, Step
 
@@ -140,7 +141,7 @@ def plan_vote(
         chart=chart,
         chart_version=VERSION,
         values=build_values(ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT),
-        patches=(*((VOTE_METHOD,) if kind == "besu" else ()), VOTE_ADDRESS, *release_steps.common_patches(network)),
+        patches=select_patches(table.VOTE_ROWS, {table.BESU: kind == "besu", table.PLACED: bool(placement)}),
         lane=f"{organization.cluster}/{namespace}/{kind}-votes",
     )
     rendered = manifests(step)

@@ -15,7 +15,6 @@ from typing import Any
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.container_changes import (
     BEVEL_ALPINE,
-    NO_DOWNLOADS,
     WITH_TOOLS,
     ContainerChange,
     upgrade_containers,
@@ -27,12 +26,14 @@ from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.indy import placeholder_charts
 from bevel_tui.platforms.indy.names import indy_roles, releases, trustee_of
 from bevel_tui.platforms.indy.node_addresses import Places, Ports
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS, GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.patches import table
+from bevel_tui.platforms.indy.placeholder_charts import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
 from bevel_tui.platforms.indy.placeholder_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.indy.settings import Indy
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
+from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import (
     EarlierForm,
     HandoffStep,
@@ -179,6 +180,8 @@ class _Planner:
     def release(
         self, organization: Organization, release: NamedRelease, values: dict[str, Any], **more: Any
     ) -> ReleaseStep:
+        traits = {table.FOUNDER: organization.name == founder(self.network).name}
+        patches = select_patches(table.BY_CHART.get(release.chart, ()), traits)
         step = ReleaseStep(
             id=self.id(organization, release.name),
             cluster=organization.cluster,
@@ -191,7 +194,8 @@ class _Planner:
             values=shared_chart_values.with_images(
                 self.network, values, *(("bevel-vault-mgmt",) if release.role == "keys" else ())
             ),
-            **{"patches": release_steps.common_patches(self.network), **more},
+            patches=(*patches, *release_steps.common_patches(self.network)),
+            **more,
         )
         finished = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
         if _LATER_PATCHES.intersection(finished.patches):
@@ -199,7 +203,7 @@ class _Planner:
             earlier_patches = tuple(patch for patch in finished.patches if patch not in _LATER_PATCHES)
             finished = replace(finished, earlier=(EarlierForm(finished.values, earlier_patches),))
         if release.role == "keys" and self.network.has_current_defaults:
-            return upgrade_containers(finished, _KEY_CONTAINERS, (NO_DOWNLOADS,))
+            return upgrade_containers(finished, _KEY_CONTAINERS, table.WITH_CONTAINERS[release.chart])
         return finished
 
     def global_values(self, organization: Organization, **more: Any) -> dict[str, Any]:
@@ -232,7 +236,6 @@ class _Planner:
                 # keys and ledger belong together, so both are deleted only with --purge-data
                 "settings": {"removeKeysOnDelete": False, "identities": identities},
             },
-            patches=(KEYS_OF_ONE_RUN, *release_steps.common_patches(self.network)),
             needs=release_steps.first_needs(self.network, organization),
             produces=tuple(product for identity in everyone for product in _key_products(namespace, identity)),
         )
@@ -324,7 +327,6 @@ class _Planner:
             },
             needs=(self.of_role(organization, "keys"), *needs, *(h.id for h in handoffs)),
             files=tuple(h.target_file for h in handoffs if h.target_file),
-            patches=(*((GENESIS_ONCE,) if primary else ()), *release_steps.common_patches(network)),
             produces=tuple(Produced(ref, (key,), keep=True) for ref, key in maps) if primary else (),
         )
 
@@ -411,7 +413,6 @@ class _Planner:
                 "admin": f"{organization.name}-trustee",
                 "newIdentity": {"name": identity, "role": role},
             },
-            patches=(REGISTERED_ONCE, *release_steps.common_patches(self.network)),
             needs=(self.of_role(organization, "genesis"), *(h.id for h in handoffs), *pool),
             files=tuple(h.target_file for h in handoffs if h.target_file),
         )

@@ -21,11 +21,10 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.quorum import placeholder_charts
 from bevel_tui.platforms.quorum.keys import KIND
-from bevel_tui.platforms.quorum.patches.table import NODE_ROWS
+from bevel_tui.platforms.quorum.patches.table import GENESIS_ROWS, NODE_ROWS
 from bevel_tui.platforms.quorum.placeholder_charts import (
     BEHAVIOURS,
     GENESIS_FUNCTION,
-    KEPT_GENESIS,
     VERSION,
     keys_name,
 )
@@ -79,6 +78,7 @@ class _Planner(EthereumPlanner):
     name = "quorum"
     title = "GoQuorum"
     node_rows = NODE_ROWS
+    genesis_rows = GENESIS_ROWS
     version = VERSION
     behaviours = BEHAVIOURS
 
@@ -153,9 +153,6 @@ class _Planner(EthereumPlanner):
         if self.holds_tls(organization, release):
             values["tls"] = {"enabled": True, "nameOverride": TLS_NAME}
         return values
-
-    def genesis_patches(self) -> tuple[str, ...]:
-        return (KEPT_GENESIS,) if self.network.vault is not None else (GENESIS_FUNCTION, KEPT_GENESIS)
 
     def earlier_genesis_patches(self) -> tuple[tuple[str, ...], ...]:
         return ((),) if self.network.vault is not None else ((GENESIS_FUNCTION,), ())

@@ -30,6 +30,7 @@ MOUNTED_KEYS = "substrate-mounted-keys"
 KEYS_FOLDER, GENESIS_FOLDER = "/node-keys", "/genesis"
 #: patch: the data key with the phrase of the chain's sudo key is in this Secret, not in the genesis' ConfigMap
 SUDO_IN_SECRET = "substrate-sudo-in-secret"  # noqa: S105 - a patch's name
+BASE58_WITH_JQ = "substrate-base58-with-jq"
 SUDO_KEY, SUDO_SECRET = "sudoKeygenOutput", "substrate-sudo"
 
 

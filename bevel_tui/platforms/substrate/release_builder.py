@@ -13,10 +13,12 @@ from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.containers import supply_programs
-from bevel_tui.platforms.substrate.placeholder_charts import INIT, MOUNTED_KEYS, SUDO_IN_SECRET, manifests
+from bevel_tui.platforms.substrate.patches import table
+from bevel_tui.platforms.substrate.placeholder_charts import INIT, manifests
 from bevel_tui.platforms.substrate.placeholder_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import Endpoint, HandoffStep, ReleaseStep
 
 Ports = Mapping[tuple[str, str, str], int]
@@ -25,8 +27,6 @@ Ports = Mapping[tuple[str, str, str], int]
 ACCOUNT = "vault-auth"
 #: a libp2p peer id (base58 of a multihash) for an Ed25519 key, or for an RSA key of an older IPFS
 PEER_ID = r"(?:12D3KooW[1-9A-HJ-NP-Za-km-z]{44}|Qm[1-9A-HJ-NP-Za-km-z]{44})"
-
-_CLOSING_PATCHES = {names.NODE_CHART: (MOUNTED_KEYS,), "substrate-genesis": (SUDO_IN_SECRET,)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,10 +51,7 @@ class Parts:
         **more: Any,
     ) -> ReleaseStep:
         namespace = namespace_of(self.network, organization)
-        # the node's chart has values for placement; a patch adds them to the other charts
-        patches = () if release.chart == names.NODE_CHART else release_steps.common_patches(self.network)
-        if organization.is_closed:
-            patches += _CLOSING_PATCHES.get(release.chart, ())
+        traits = {table.CLOSED: organization.is_closed, table.PLACED: bool(release_steps.common_patches(self.network))}
         step = ReleaseStep(
             id=release_id(organization.cluster, namespace, release.name),
             cluster=organization.cluster,
@@ -66,7 +63,7 @@ class Parts:
             chart=release.chart,
             chart_version=VERSION,
             values=values,
-            patches=patches,
+            patches=select_patches(table.BY_CHART[release.chart], traits),
             **more,
         )
         if organization.is_closed and step.endpoints:

@@ -1,16 +1,21 @@
-"""Which Besu node gets which patch. `versions.list_patches` chooses those that its version needs."""
+"""Which Besu release gets which patch. `versions.list_patches` chooses those that its version needs."""
 
 from __future__ import annotations
 
-from bevel_tui.platforms.besu import allowlist, containers, versions
+from bevel_tui.platforms.besu import allowlist, containers, genesis, versions
 from bevel_tui.platforms.ethereum import patch_names
-from bevel_tui.platforms.ethereum.patches.table import HOLDS_TLS, INTERNAL, SHARED_ROWS
+from bevel_tui.platforms.ethereum.patches.table import FOUNDER, HOLDS_TLS, INTERNAL, PLACEMENT, SHARED_ROWS
 from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE
 from bevel_tui.records.patches import Row
 
-ALLOWLIST, CURRENT_DEFAULTS = "allowlist", "current defaults"
+ALLOWLIST, CURRENT_DEFAULTS, ADDITIONS = "allowlist", "current defaults", "additions to the genesis"
 _FOR_VERSIONS = (versions.CURRENT_OPTIONS, versions.NO_PRIVACY_APIS, versions.FOREST, versions.LEGACY_ENCODING)
 
+GENESIS_ROWS: tuple[Row, ...] = (
+    PLACEMENT,
+    (genesis.GENESIS_ADDITIONS, FOUNDER, ADDITIONS),
+    (containers.OWN_KEY_TOOL, FOUNDER, CURRENT_DEFAULTS),
+)
 NODE_ROWS: tuple[Row, ...] = (
     (patch_names.DROP_WS_MAPPING, INTERNAL),
     (patch_names.STOP_SIGNAL,),

@@ -1,4 +1,4 @@
-"""The part that the tables of Besu and GoQuorum share: traits of a node, and the patches that close it.
+"""The part that the tables of Besu and GoQuorum share: traits, the patches that close a node, and those of a vote.
 
 The order of the rows is part of a release's digest, so the tables do not change. Later patches are corrections.
 """
@@ -7,17 +7,22 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.pod_policy import NO_TRACING
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
-from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import ROUTE_TIMEOUT
 from bevel_tui.records.patches import Row
 
 # traits of a node's release. One node of a namespace holds the certificate of its transaction managers
 CLOSED, EXPOSED, INTERNAL, PLACED, WITHOUT_VAULT = "closed", "exposed", "internal", "placed", "without Vault"
 TOKEN, WITHOUT_TOKEN, WITHOUT_RPC, TESSERA, HOLDS_TLS = "token", "without token", "without RPC", "Tessera", "holds TLS"
+# The founder's genesis release creates the chain. Those of the others install its files
+FOUNDER, BESU = "founder", "Besu"
+
+PLACEMENT: Row = (POD_PLACEMENT, PLACED)
+VOTE_ROWS: tuple[Row, ...] = ((patch_names.VOTE_METHOD, BESU), (patch_names.VOTE_ADDRESS,), PLACEMENT)
 
 #: the rows that follow the first ones of each ledger. The planner gives an open node `ROUTE_TIMEOUT` last
 SHARED_ROWS: tuple[Row, ...] = (
-    (POD_PLACEMENT, PLACED),
+    PLACEMENT,
     (ROUTE_TIMEOUT, CLOSED, EXPOSED),
     (rpc_interfaces.RPC_PROXY, CLOSED, WITHOUT_TOKEN),
     (rpc_interfaces.TOKEN_PROXY, CLOSED, TOKEN),

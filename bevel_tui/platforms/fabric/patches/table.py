@@ -1,4 +1,4 @@
-"""Which Fabric release gets which patch. The Jobs of channels and chaincodes add those that depend on their settings.
+"""Which Fabric release gets which patch, after those of `release_steps.common_patches`.
 
 The order of the rows is part of a release's digest, so the tables do not change. Later patches are corrections
 (`steps.corrections`).
@@ -15,6 +15,10 @@ CLOSED, EXPOSED, OTHER_INGRESS, OWN_VAULT_CA = "closed", "exposed", "other ingre
 MAKERS_TOOLS, MAKERS_NODES, WITHOUT_GRPC_WEB = "makers' tools", "makers' nodes", "without gRPC-Web"
 # traits of a release. The first node of a namespace has the scripts of all enrolments
 FIRST, UTF8_SUBJECT, CLI, CHAINCODE_SERVERS, WITHOUT_DOCKER = "first", "UTF-8", "CLI", "servers", "without Docker"
+# traits of a channel's Job. The founder's genesis makes blocks; that of a newcomer only describes it
+MAKES_BLOCKS, FOREIGN_ORDERERS, SETS_ANCHOR = "makes blocks", "other organizations order", "sets the anchor peer"
+# traits of a chaincode's release
+FROM_FOLDER, COLLECTIONS, LATER_CHANNEL = "from a folder", "collections", "not its first channel"
 
 _ENROLMENT: tuple[Row, ...] = (
     (patch_names.OWN_PROGRAMS,),
@@ -23,6 +27,10 @@ _ENROLMENT: tuple[Row, ...] = (
 )
 _ROUTES: tuple[Row, ...] = ((patch_names.INGRESS_CLASS, OTHER_INGRESS), (patch_names.OPERATIONS_ROUTE, EXPOSED, CLOSED))
 _VAULT: Row = (patch_names.VAULT_CA, OWN_VAULT_CA)
+_CHAINCODE_JOB: tuple[Row, ...] = ((patch_names.CHAINCODE_MATERIAL,), (patch_names.PEER_WAIT,))
+_SEQUENCE: Row = (patch_names.LEDGER_SEQUENCE, FROM_FOLDER)
+_CHANNEL_JOB: Row = (patch_names.CHANNEL_JOB, LATER_CHANNEL)
+_NO_TOKEN: Row = (patch_names.NO_JOB_TOKEN, CLOSED)
 
 BY_CHART: dict[str, tuple[Row, ...]] = {
     "fabric-ca-server": (
@@ -48,7 +56,26 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
         _VAULT,
     ),
     "fabric-operations-console": ((patch_names.CLOSED_CONSOLE, CLOSED), (patch_names.INGRESS_CLASS, OTHER_INGRESS)),
-    "fabric-genesis": (_VAULT,),
+    "fabric-genesis": (
+        (patch_names.OWN_PROGRAMS, MAKES_BLOCKS),
+        (patch_names.FOREIGN_ORDERERS, FOREIGN_ORDERERS),
+        _VAULT,
+    ),
+    "fabric-osnadmin-channel-create": ((patch_names.EVERY_ORDERER,),),
+    "fabric-channel-join": ((patch_names.PEER_WAIT,), (patch_names.ONE_JOIN_JOB, SETS_ANCHOR)),
+    "fabric-external-chaincode": ((patch_names.SERVER_ID, FROM_FOLDER), (patch_names.SERVER_READINESS, FROM_FOLDER)),
+    "fabric-external-chaincode-install": (*_CHAINCODE_JOB, (patch_names.CHAINCODE_PACKAGE,), _NO_TOKEN),
+    "fabric-chaincode-install": (*_CHAINCODE_JOB, _NO_TOKEN),
+    "fabric-chaincode-approve": (
+        *_CHAINCODE_JOB,
+        (patch_names.KEPT_APPROVAL,),
+        _SEQUENCE,
+        (patch_names.APPROVED_COLLECTIONS, COLLECTIONS),
+        _CHANNEL_JOB,
+        _NO_TOKEN,
+    ),
+    "fabric-chaincode-commit": (*_CHAINCODE_JOB, _SEQUENCE, _CHANNEL_JOB, _NO_TOKEN),
+    "fabric-chaincode-invoke": (*_CHAINCODE_JOB, _CHANNEL_JOB, (patch_names.INIT_ONCE,), _NO_TOKEN),
 }
 
 _NO_DOWNLOADS: Row = (NO_DOWNLOADS, MAKERS_TOOLS)

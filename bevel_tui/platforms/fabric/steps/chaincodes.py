@@ -32,19 +32,7 @@ from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role, split_by_channel
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
-from bevel_tui.platforms.fabric.patch_names import (
-    APPROVED_COLLECTIONS,
-    CHAINCODE_MATERIAL,
-    CHAINCODE_PACKAGE,
-    CHANNEL_JOB,
-    INIT_ONCE,
-    KEPT_APPROVAL,
-    LEDGER_SEQUENCE,
-    NO_JOB_TOKEN,
-    PEER_WAIT,
-    SERVER_ID,
-    SERVER_READINESS,
-)
+from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, View, msp_id
 from bevel_tui.records.network import Network, Organization
@@ -108,18 +96,6 @@ def releases_of(network: Network, organization: Organization) -> Mapping[str, Ma
         role = "server" if release.chart == "fabric-external-chaincode" else release.chart.rsplit("-", 1)[1]
         releases.setdefault(release.chaincode or "", {}).setdefault(role, []).append(release)
     return releases
-
-
-def _choose_definition_patches(chaincode: Chaincode, release: NamedRelease) -> tuple[str, ...]:
-    """The patches of an approval, a commit or a first call that depend on the chaincode's settings."""
-    patches = []
-    if chaincode.source is not None and release.chart != "fabric-chaincode-invoke":
-        patches.append(LEDGER_SEQUENCE)
-    if chaincode.collections and release.chart == "fabric-chaincode-approve":
-        patches.append(APPROVED_COLLECTIONS)
-    if release.channel != chaincode.channels[0]:
-        patches.append(CHANNEL_JOB)
-    return tuple(patches)
 
 
 @dataclass(frozen=True, slots=True)
@@ -253,10 +229,10 @@ class Chaincodes(View):
     def plan_release(
         self,
         organization: Organization,
+        chaincode: Chaincode,
         release: NamedRelease,
         values: dict[str, Any],
         needs: Sequence[str],
-        patches: tuple[str, ...] = (),
         **more: Any,
     ) -> ReleaseStep:
         """The step of a release.
@@ -264,8 +240,11 @@ class Chaincodes(View):
         The charts name their objects after the chaincode and the peer, so all organizations have the same objects, each in
         its namespace.
         """
-        if organization.is_closed and CHAINCODE_MATERIAL in patches:
-            patches = (*patches, NO_JOB_TOKEN)
+        traits = {
+            table.FROM_FOLDER: chaincode.source is not None,
+            table.COLLECTIONS: bool(chaincode.collections),
+            table.LATER_CHANNEL: release.channel != chaincode.channels[0],
+        }
         first_step = self._first_steps.get(release)
         if first_step is not None:
             namespace = self.namespace(organization)
@@ -274,7 +253,7 @@ class Chaincodes(View):
                 Expected(ObjectRef(item.ref.api_version, item.ref.kind, item.ref.name, namespace), item.hook)
                 for item in first_step.expects
             )
-        step = self.release(organization, release, values, tuple(needs), version=OLD_VERSION, patches=patches, **more)
+        step = self.release(organization, release, values, tuple(needs), version=OLD_VERSION, traits=traits, **more)
         if first_step is None:
             self._first_steps[release] = step
         return step
@@ -302,14 +281,12 @@ class Chaincodes(View):
         peer = release.peer or "peer0"
         needs = [self.step_id(organization, peer)]
         more: list[dict[str, Any]] = []
-        patches: tuple[str, ...] = (CHAINCODE_MATERIAL, PEER_WAIT)
         repository = chaincode.repository
         if repository is None:
             package = base64.b64encode(self.package(organization, chaincode).content).decode()
             values = self.values(organization, chaincode, peer, {})
             values["global"] = {**values["global"], "package": package}
             del values["orderer"]  # the one chart of the five that does not read it
-            patches = (*patches, CHAINCODE_PACKAGE)
         else:
             if secret is not None:
                 needs.append(secret.id)
@@ -331,7 +308,7 @@ class Chaincodes(View):
             values = self.values(organization, chaincode, peer, build_settings)
             values["global"] = {**values["global"], "material": self.material(organization, peer, *more)}
         stores = self.peer_sets(organization, peer)
-        return self.plan_release(organization, release, values, needs, patches, stores_in=stores)
+        return self.plan_release(organization, chaincode, release, values, needs, stores_in=stores)
 
     def server(self, organization: Organization, chaincode: Chaincode, release: NamedRelease) -> ReleaseStep:
         """The chaincode server. It gets the id of its package."""
@@ -355,8 +332,7 @@ class Chaincodes(View):
             "service": {"servicetype": "ClusterIP"},
         }
         needs = (self.step_id(organization, self.of_role(organization, "ca")[0].name),)
-        patches = () if chaincode.source is None else (SERVER_ID, SERVER_READINESS)
-        step = restrict_pods(self.plan_release(organization, release, values, needs, patches), organization)
+        step = restrict_pods(self.plan_release(organization, chaincode, release, values, needs), organization)
         return exempt_from_mirror(step, image) if image and chaincode.source else step
 
     def definition(self, chaincode: Chaincode) -> dict[str, Any]:
@@ -386,8 +362,7 @@ class Chaincodes(View):
         joins = self.of_role(organization, "join")
         join = next(join for join in joins if (join.peer, join.channel) == (peer, channel))
         needs = (*(step.id for step in installs), self.step_id(organization, join.name))
-        patches = (CHAINCODE_MATERIAL, PEER_WAIT, KEPT_APPROVAL, *_choose_definition_patches(chaincode, release))
-        return self.plan_release(organization, release, values, needs, patches)
+        return self.plan_release(organization, chaincode, release, values, needs)
 
     def authority(self, source: Organization, target: Organization) -> HandoffStep:
         """The TLS CA certificate of another organization, for the connection to its peer."""
@@ -436,9 +411,7 @@ class Chaincodes(View):
     ) -> ReleaseStep:
         """The commit and the first call, which are sent to a peer of every participating organization."""
         peer, channel = release.peer or "peer0", release.channel or ""
-        patches = (CHAINCODE_MATERIAL, PEER_WAIT, *_choose_definition_patches(chaincode, release))
         if release.chart == "fabric-chaincode-invoke":
-            patches = (*patches, INIT_ONCE)
             # without endorsementpolicies, because the script would build an invalid command from them
             chaincode_settings: dict[str, Any] = {"invokearguments": invoke_arguments(chaincode.init)}
         else:
@@ -457,4 +430,4 @@ class Chaincodes(View):
         )
         authorities = self.endorser_authorities(organization, members)
         values["global"] = {**values["global"], "material": self.material(organization, peer, *authorities)}
-        return self.plan_release(organization, release, values, needs, patches)
+        return self.plan_release(organization, chaincode, release, values, needs)

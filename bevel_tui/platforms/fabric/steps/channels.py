@@ -8,13 +8,7 @@ from typing import Any
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
-from bevel_tui.platforms.fabric.patch_names import (
-    EVERY_ORDERER,
-    FOREIGN_ORDERERS,
-    ONE_JOIN_JOB,
-    OWN_PROGRAMS,
-    PEER_WAIT,
-)
+from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Channel
 from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
 from bevel_tui.records.network import Organization
@@ -130,7 +124,7 @@ class Channels(View):
             (*needs, *(handoff.id for handoff in handoffs)),
             files=tuple(h.target_file for h in handoffs if h.target_file),
             produces=products,
-            patches=(OWN_PROGRAMS, *((FOREIGN_ORDERERS,) if foreign else ())),
+            traits={table.MAKES_BLOCKS: True, table.FOREIGN_ORDERERS: foreign},
             awaits=self.orderer_sets(self.founder) if self.syschannel else (),
         )
 
@@ -172,7 +166,6 @@ class Channels(View):
                     release,
                     values,
                     (needs,),
-                    patches=(EVERY_ORDERER,),
                     stores_in=self.orderer_sets(organization),
                 )
             )
@@ -282,7 +275,7 @@ class Channels(View):
             values,
             tuple(needs),
             files=("files/anchortx.json",) if handoffs else (),
-            patches=(PEER_WAIT, ONE_JOIN_JOB) if has_anchor_container else (PEER_WAIT,),
+            traits={table.SETS_ANCHOR: has_anchor_container},
             earlier_hooks=(anchor_job,) if has_anchor_container else (),
             stores_in=self.peer_sets(organization, peer),
             # the genesis release waits for the founder's orderers

@@ -157,7 +157,6 @@ class View:
         needs: tuple[str, ...],
         *,
         images: tuple[str, ...] = (),
-        patches: tuple[str, ...] = (),
         traits: Mapping[str, bool] | None = None,
         version: str = VERSION,
         **more: Any,
@@ -176,7 +175,7 @@ class View:
             **(traits or {}),
         }
         from_table = select_patches(table.BY_CHART.get(release.chart, ()), conditions)
-        patches = (*release_steps.common_patches(self.network), *patches, *from_table)
+        patches = (*release_steps.common_patches(self.network), *from_table)
         if version == VERSION:
             values = shared_chart_values.with_images(self.network, values, *images)
         namespace = self.namespace(organization)

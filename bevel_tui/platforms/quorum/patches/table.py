@@ -1,4 +1,4 @@
-"""Which GoQuorum node gets which patch."""
+"""Which GoQuorum release gets which patch."""
 
 from __future__ import annotations
 
@@ -6,17 +6,26 @@ from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.patches.table import (
     CLOSED,
     EXPOSED,
+    FOUNDER,
     HOLDS_TLS,
     INTERNAL,
+    PLACEMENT,
     SHARED_ROWS,
     TESSERA,
     WITHOUT_VAULT,
 )
 from bevel_tui.platforms.ethereum.placeholders import placeholder_tessera_charts
 from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE
-from bevel_tui.platforms.quorum.placeholder_charts import DATA_VOLUME, PTM_URL, WS_UPGRADE
+from bevel_tui.platforms.quorum.placeholder_charts import (
+    DATA_VOLUME,
+    GENESIS_FUNCTION,
+    KEPT_GENESIS,
+    PTM_URL,
+    WS_UPGRADE,
+)
 from bevel_tui.records.patches import Row
 
+GENESIS_ROWS: tuple[Row, ...] = ((GENESIS_FUNCTION, FOUNDER, WITHOUT_VAULT), (KEPT_GENESIS, FOUNDER), PLACEMENT)
 NODE_ROWS: tuple[Row, ...] = (
     (patch_names.DROP_WS_MAPPING, INTERNAL),
     (WS_UPGRADE, EXPOSED),

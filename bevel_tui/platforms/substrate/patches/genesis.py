@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bevel_tui.platforms import substrate
-from bevel_tui.platforms.substrate.containers import BASE58_WITH_JQ
 from bevel_tui.platforms.substrate.placeholder_charts import (
+    BASE58_WITH_JQ,
     GENESIS,
     SUDO_IN_SECRET,
     SUDO_KEY,

@@ -1,0 +1,28 @@
+"""Which release of Corda and Corda Enterprise gets which patch, before those of `release_steps.common_patches`.
+
+The order of the rows is part of a release's digest, so the table does not change. Later patches are corrections.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.common.pod_policy import NO_TRACING
+from bevel_tui.platforms.corda import chart_parts
+from bevel_tui.platforms.corda.placeholder_node_chart import REGISTRATION_CHECKED, TOKENLESS_LOGS
+from bevel_tui.records.patches import Row
+
+CLOSED, EXPOSED, OWN_REGISTRY = "closed", "exposed", "own registry"
+
+_CERTIFICATE: Row = (chart_parts.CERTIFICATE_DAYS, EXPOSED)
+_PULL_SECRET: Row = (chart_parts.HOOK_PULL_SECRET, OWN_REGISTRY)
+
+BY_CHART: dict[str, tuple[Row, ...]] = {
+    "corda-network-service": (
+        _CERTIFICATE,
+        _PULL_SECRET,
+        (chart_parts.AUTHORITY_DAYS,),
+        (chart_parts.NO_ADMIN_ROUTES, CLOSED),
+    ),
+    "corda-node": (_CERTIFICATE, _PULL_SECRET, (REGISTRATION_CHECKED,), (TOKENLESS_LOGS, CLOSED)),
+    "cenm": (_CERTIFICATE, _PULL_SECRET, (NO_TRACING, CLOSED)),
+    "enterprise-node": (_CERTIFICATE, (chart_parts.ADVERTISED_PORT,), (chart_parts.PASSWORD_VARIABLES, CLOSED)),
+}

@@ -1,0 +1,18 @@
+"""Which Indy release gets which patch, before those of `release_steps.common_patches`."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
+from bevel_tui.platforms.indy.placeholder_charts import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.records.patches import Row
+
+FOUNDER = "founder"
+
+BY_CHART: dict[str, tuple[Row, ...]] = {
+    "indy-key-mgmt": ((KEYS_OF_ONE_RUN,),),
+    "indy-genesis": ((GENESIS_ONCE, FOUNDER),),
+    "indy-register-identity": ((REGISTERED_ONCE,),),
+}
+
+#: those that go with the images of the current defaults
+WITH_CONTAINERS: dict[str, tuple[str, ...]] = {"indy-key-mgmt": (NO_DOWNLOADS,)}

@@ -1,0 +1,25 @@
+"""Which Substrate release gets which patch."""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
+from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
+from bevel_tui.platforms.substrate.placeholder_charts import BASE58_WITH_JQ, MOUNTED_KEYS, SUDO_IN_SECRET
+from bevel_tui.records.patches import Row
+
+CLOSED, PLACED = "closed", "placed"
+
+BY_CHART: dict[str, tuple[Row, ...]] = {
+    "substrate-key-gen": ((POD_PLACEMENT, PLACED),),
+    "substrate-genesis": ((POD_PLACEMENT, PLACED), (SUDO_IN_SECRET, CLOSED)),
+    "substrate-node": ((MOUNTED_KEYS, CLOSED),),  # this chart has values for placement
+    "dscp-ipfs-node": ((POD_PLACEMENT, PLACED),),
+}
+
+#: those that go with the images of the current defaults
+WITH_CONTAINERS: dict[str, tuple[str, ...]] = {
+    "substrate-key-gen": (NO_DOWNLOADS,),
+    "substrate-genesis": (NO_DOWNLOADS, BASE58_WITH_JQ),
+    "substrate-node": (NO_DOWNLOADS,),
+    "dscp-ipfs-node": (NO_DOWNLOADS,),
+}
