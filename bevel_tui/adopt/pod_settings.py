@@ -47,6 +47,9 @@ def describe_pods(network: Network, members: Iterable[Member]) -> dict[str, Any]
     values_by_path: dict[str, list[Any]] = {}
     for path, value in settings:
         values_by_path.setdefault(path, []).append(value)
+    if set(roles.values()) == {"validator"}:  # a first member has the validators' chart, and no other example
+        for field in ("volume", "resources"):
+            values_by_path[f"roles.member.{field}"] = values_by_path.get(f"roles.validator.{field}", [None])
     pods: dict[str, Any] = {}
     for path, (first, *others) in values_by_path.items():
         if first and all(other == first for other in others) and _is_valid(nest_value(path, first)):

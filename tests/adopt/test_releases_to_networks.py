@@ -332,7 +332,7 @@ def test_a_size_that_all_validators_share_is_carried_over() -> None:
         assert "pods-adopted" not in {problem.code for problem in problems(network)}
         return {role: settings.volume for role, settings in network.pods.roles.items()}
 
-    assert adopt_sizes("30Gi", "30Gi") == {"validator": "30Gi"}
+    assert adopt_sizes("30Gi", "30Gi") == {"validator": "30Gi", "member": "30Gi"}
     assert adopt_sizes("30Gi", "40Gi") == adopt_sizes("2Gi", "2Gi") == {}
 
 

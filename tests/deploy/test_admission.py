@@ -140,3 +140,20 @@ def test_remedy_for_a_policy_names_one_field(message: str, field: str) -> None:
     assert refusal is not None
     remedy = explain_refusal(refusal, message, "one").remedy
     assert field in remedy and remedy.count("in the preset") == 1
+
+
+@pytest.mark.parametrize(
+    ("violation", "constraint"),
+    [
+        (".containers[0].runAsUser: Invalid value: 0", "anyuid"),
+        (
+            '.spec.volumes[2]: Invalid value: "hostPath": hostPath volumes are not allowed to be used',
+            "hostmount-anyuid",
+        ),
+        (".containers[0].privileged: Invalid value: true: Privileged containers are not allowed", "privileged"),
+    ],
+)
+def test_remedy_names_the_constraint_that_admits_the_pod(violation: str, constraint: str) -> None:
+    message = f"unable to validate against any security context constraint: [provider restricted-v2: {violation}]"
+    command = explain_refusal(find_refusal(message), message, "one", "vault-auth").command
+    assert command.endswith(f"scc:{constraint} --serviceaccount=one:vault-auth")

@@ -30,7 +30,7 @@ from bevel_tui.diagnosis.messages.admission_refusals import (
     find_refusal,
 )
 from bevel_tui.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, Object, get_name
+from bevel_tui.records.objects import MutableObject, Object, get_name, get_spec
 from bevel_tui.records.shell import kubectl
 
 TRIAL_NAMESPACE = "default"
@@ -47,6 +47,8 @@ class _Denial:
     message: str
     refusal: Refusal | None
     is_certain: bool
+    #: the ServiceAccount of the refused pod
+    account: str
 
 
 @dataclass(slots=True)
@@ -84,7 +86,7 @@ class DryRun:
             await self._try_object(release, subject, claim)
 
     async def _try_object(
-        self, release: PlannedRelease, subject: str, obj: MutableObject, *, has_account: bool = True
+        self, release: PlannedRelease, subject: str, obj: MutableObject, *, missing_account: str = ""
     ) -> Object | None:
         try:
             async with self._limit:
@@ -93,18 +95,19 @@ class DryRun:
             if error.status in (0, 401):
                 raise
             message, status = " ".join(error.message.split()), error.status
-        if "error looking up service account" in message and has_account:
+        account = missing_account or str(get_spec(obj).get("serviceAccountName") or "default")
+        if "error looking up service account" in message and not missing_account:
             # the first release of the namespace creates it
             spec = {key: value for key, value in obj["spec"].items() if not key.startswith("serviceAccount")}
-            return await self._try_object(release, subject, {**obj, "spec": spec}, has_account=False)
+            return await self._try_object(release, subject, {**obj, "spec": spec}, missing_account=account)
         refusal = find_refusal(message)
         if refusal is None and status != 422 and advise_limit_range(message, None) is None:
             return None  # it exists already, or the user may not create it
         if "exceeded quota" not in message:  # `quotas` adds up all pods, and subtracts those that they replace
             depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
             is_passing = "failed calling webhook" in message or (refusal is None and status == 422)
-            is_certain = not is_passing and (has_account or not depends_on_account)
-            self._denials.append(_Denial(release.step.id, subject, message, refusal, is_certain))
+            is_certain = not is_passing and not (missing_account and depends_on_account)
+            self._denials.append(_Denial(release.step.id, subject, message, refusal, is_certain, account))
         return None
 
     def list_obstacles(self, planned: Sequence[str] = ()) -> Iterator[Obstacle]:
@@ -130,8 +133,10 @@ class DryRun:
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
         why, remedy = f"the API server rejects them: {worst.message}", "Correct `pods` in the preset."
         if worst.refusal is not None:
-            why, remedy, arguments = explain_refusal(worst.refusal, worst.message, namespace)
-            if code == "POD-SECURITY":
+            why, remedy, arguments = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
+            if code == "POD-SCC":
+                remedy += f" To allow it, run: {kubectl(self.access.context)} -n {namespace} {arguments}"
+            elif code == "POD-SECURITY":
                 remedy += f" To set the label, run: {kubectl(self.access.context)} {arguments}"
             elif "failed calling webhook" in worst.message:
                 remedy = "Check that the webhook's pods are running."

@@ -96,7 +96,7 @@ _REFUSALS = (
         re.compile(r"unable to validate against any security context constraint"),
         "POD-SCC",
         "no OpenShift security context constraint allows them for ServiceAccount {account}",
-        "create rolebinding bevel-anyuid --clusterrole=system:openshift:scc:anyuid --serviceaccount={ns}:{account}",
+        "create rolebinding bevel-{constraint} --clusterrole=system:openshift:scc:{constraint} --serviceaccount={ns}:{account}",
     ),
     Refusal(
         re.compile(r"violates PodSecurity(?: \S+: (?P<words>.+))?"),
@@ -120,6 +120,7 @@ _BEYOND_BASELINE = re.compile(
 )
 
 _HARDEN = "Pods of Fabric and Besu have a restricted security context with `defaults: 2026` in the preset."
+_NO_HOST_PATH = "A Fabric peer needs no host path if its chaincodes are `external` and its organization is closed."
 #: what a policy is about, by words in its name or message, and the field of the preset for it
 _FIELDS = (
     (r"(?i)latest|\btags?\b|digest", "Replace the images with `pods.images` in the preset."),
@@ -144,7 +145,7 @@ _ADVICE = {
     "QUOTA": "Raise the ResourceQuota in namespace {ns}, or remove objects that you do not need. "
     "To request less, set `pods.size`, `pods.resources` or `pods.volume` in the preset.",
     "LIMIT": "Set `pods.resources` in the preset (`pods.roles.job.resources` for Jobs), or change the LimitRange in namespace {ns}.",
-    "POD-SCC": f"Allow the ServiceAccount to use the anyuid constraint. Kubernetes then creates the pods. {_HARDEN}",
+    "POD-SCC": "Allow the ServiceAccount to use the {constraint} constraint. Kubernetes then creates the pods. {hint}",
 }
 
 
@@ -170,6 +171,8 @@ def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str
         "core": extract_core_message(message),
         "words": "no reason was given",
         "level": find_least_level(message),
+        "constraint": _find_least_constraint(message),
+        "hint": _NO_HOST_PATH if "hostPath" in message else _HARDEN,
     }
     parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
     raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
@@ -180,6 +183,13 @@ def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str
 def find_least_level(message: str) -> str:
     """Return the strictest Pod Security level that admits a pod which was refused with this message."""
     return "privileged" if _BEYOND_BASELINE.search(message) else "baseline"
+
+
+def _find_least_constraint(message: str) -> str:
+    """The strictest of OpenShift's constraints that allows what the message names."""
+    if re.search(r"Privileged containers|Host (?:network|ports|PID|IPC)|capability may not be added", message):
+        return "privileged"
+    return "hostmount-anyuid" if "hostPath" in message else "anyuid"
 
 
 def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
@@ -193,9 +203,7 @@ def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
         return "Create the PriorityClass, or correct `pods.priority_class` in the preset."
     if code == "POD-SECURITY":
         label = f"The strictest level that admits them is {parts['level']}. Label the namespace: pod-security.kubernetes.io/enforce={parts['level']}."
-        if "hostPath" in reason:
-            return f"{label} A Fabric peer needs no host path if its chaincodes are `external` and its organization is closed."
-        return f"{label} {_HARDEN}"
+        return f"{label} {parts['hint']}"
     if code != "WH-DENIED":
         return _ADVICE[code].format(**parts) if code in _ADVICE else UNKNOWN_EVENT
     if _BROKEN_POLICY.match(parts["words"]):

@@ -29,6 +29,7 @@ from bevel_tui.records.objects import (
     get_metadata,
     get_name,
     get_namespace,
+    get_pod_spec,
     get_spec,
     get_status,
 )
@@ -209,7 +210,8 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
 def _refusal_finding(snapshot: ClusterSnapshot, kind: str, obj: Object, refusal: Refusal, message: str) -> Finding:
     object_namespace = get_namespace(obj) or ""
     quotas = _describe_quotas(snapshot, object_namespace) if refusal.code == "QUOTA" else ()
-    account = str(get_spec(obj).get("serviceAccountName") or "default")
+    # a snapshot keeps the account in the workload's own spec
+    account = str(get_spec(obj).get("serviceAccountName") or get_pod_spec(obj).get("serviceAccountName") or "default")
     why, remedy, command = explain_refusal(refusal, message, object_namespace, account)
     if refusal is _OTHER:
         remedy = find_remedy(message) or remedy

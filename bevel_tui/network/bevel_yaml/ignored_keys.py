@@ -42,7 +42,7 @@ _SHARED: dict[tuple[str, ...], str] = {
     ("bridge",): "no firewall component is deployed",
     ("hsm",): "Bevel's charts store keys in Vault or in Secrets, not in a hardware security module",
     ("replicas",): "Bevel's charts determine how many pods a component has",
-    ("issuer",): "Bevel's charts create the gateway certificates",
+    ("issuer",): "bevel-tui and Bevel's charts create self-signed certificates for the gateways",
     ("unit",): "only the subject is used",
     ("country",): "only the subject is used",
     ("state",): "only the subject is used",
@@ -97,12 +97,15 @@ _MISSED = frozenset(
         "float",
         "frontend",
         "hsm",
+        "issuer",
         "labels",
         "metrics",
         "prometheus",
     }
 )
-_OFF = ("", "disabled", "false", "no", "none", "off")
+#: the same for keys whose name also occurs in places where it asks for nothing new
+_MISSED_BELOW = frozenset({("chaincodes", "tls")})
+_OFF = ("", "default", "disabled", "false", "no", "none", "off")
 
 _OF_PLATFORMS = [record.bevel_yaml() for record in PLATFORMS.values() if "bevel_yaml" in record.modules]
 #: the same with the keys of platforms
@@ -115,9 +118,10 @@ KEYS = frozenset(part for path in REASONS for part in path).union(*(one.keys for
 }  # fmt: skip
 
 
-def is_missed(key: str, value: Any) -> bool:
+def is_missed(path: YamlPath, value: Any) -> bool:
     """Whether an ignored key asks for something that the network then lacks. `value` is plain data."""
-    return key in _MISSED and _is_asked_for(value)
+    names = tuple(part for part in path if isinstance(part, str))
+    return (path[-1] in _MISSED or names[-2:] in _MISSED_BELOW) and _is_asked_for(value)
 
 
 def _is_asked_for(value: Any) -> bool:

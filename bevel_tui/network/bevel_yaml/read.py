@@ -340,7 +340,7 @@ def _note_unread_keys(reading: Reading) -> None:
         if reason:
             # one note for each key, even if it occurs several times
             name = str(path[-1]) if not isinstance(path[-1], int) else format_path(path)
-            kind: NoteKind = "changed" if ignored_keys.is_missed(name, _find_value(reading, path)) else "left-out"
+            kind: NoteKind = "changed" if ignored_keys.is_missed(path, _find_value(reading, path)) else "left-out"
             if kind == "changed" and reason == CHART:
                 reason = "Bevel's playbooks read this key, but a preset has no such setting"
             reading.source.notes.append(Note(kind, name, reason, (line,)))

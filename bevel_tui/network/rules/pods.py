@@ -52,6 +52,7 @@ def check_roles(network: Network) -> Iterator[Problem]:
         return
     roles = {*find_roles(network).values(), "job"}
     roles |= {"transaction-manager"} if getattr(network.platform, "transaction_manager", "none") != "none" else set()
+    roles |= {"member"} if "validator" in roles else set()  # `adopt` states it for members that join later
     roles |= {"gateway"} if network.gateway.type != "none" else set()
     roles |= {"external-dns"} if network.dns.external_dns is not None else set()
     for path, role in stated_roles:

@@ -92,3 +92,11 @@ def test_a_setting_of_another_platform_gets_no_guess() -> None:
     )
     (problem,) = (problem for problem in validate_data(preset)[1] if problem.code == "unknown-key")
     assert "besu" in problem.message and "account_password" not in problem.message
+
+
+@pytest.mark.parametrize(("value", "kind"), [("true", "changed"), ("false", "left-out")])
+def test_tls_of_a_chaincode_server_is_a_named_difference(tmp_path: Path, value: str, kind: str) -> None:
+    chaincode = {"name": "orders", "external_chaincode": True, "image": "example.test/orders:1", "tls": value}
+    services = {"orderers": [{"name": "orderer1"}], "peers": [{"name": "peer0", "chaincodes": [chaincode]}]}
+    channels = [{"channel_name": "trade", "participants": [{"name": "hub"}]}]
+    assert "tls" in list_paths(import_file(tmp_path, "fabric", services, channels=channels), kind)

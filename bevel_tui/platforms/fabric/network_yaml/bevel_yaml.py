@@ -111,6 +111,7 @@ BEVEL_YAML = BevelYaml(
         ("gossipAddress",): DERIVED,
         ("gossippeeraddress",): DERIVED,
         ("configpath",): CHART,
+        ("chaincodes", "tls"): "peers connect to chaincode servers without TLS, inside their namespace",
         ("consensus",): "orderers always use Raft",
         ("services", "ca"): "every organization has a CA",
         ("configtx",): "disabled, as in every preset",

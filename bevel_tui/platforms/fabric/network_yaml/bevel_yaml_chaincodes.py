@@ -61,7 +61,6 @@ def _read_chaincode(reading: Reading, node: Node) -> dict[str, Any]:
         chaincode["sequence"] = int(node.text("sequence", "1"))
     if node.on("external_chaincode"):
         chaincode["external"] = {"image": node.text("image")}
-        node.on("tls")
         node.get("buildpack_path"), node.get("crypto_mount_path"), node.get("upgrade_chaincode")
     else:
         chaincode["lang"] = node.text("lang", "golang")
