@@ -1,6 +1,6 @@
 """Folders of bevel-tui's own files. `bevel-tui paths` prints them, and `$XDG_*` variables change them.
 
-These files are not needed to continue with a network, because its state is stored in its clusters.
+These files are not needed to continue with a network, because its state is stored in its clusters. Only local clusters need theirs.
 """
 
 from __future__ import annotations
@@ -11,6 +11,8 @@ from pathlib import Path
 _APP = "bevel-tui"
 #: the events of a run, in its folder
 JOURNAL = "events.jsonl"
+#: the contexts of a local network, in its folder
+LOCAL_KUBECONFIG = "kubeconfig"
 
 
 def settings_file() -> Path:
@@ -44,6 +46,11 @@ def list_journals() -> list[Path]:
 def sandboxes() -> Path:
     """A folder for each running sandbox."""
     return state() / "sandbox"
+
+
+def local_networks() -> Path:
+    """A folder for each network with clusters on this machine."""
+    return state() / "local"
 
 
 def cache() -> Path:

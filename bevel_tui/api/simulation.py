@@ -1,4 +1,4 @@
-"""How programs on this machine reach the addresses of simulated clusters."""
+"""How programs on this machine reach the addresses of simulated and local clusters."""
 
 from __future__ import annotations
 
@@ -10,16 +10,20 @@ if TYPE_CHECKING:
 
 
 async def read_loopback_routes(network: Network, *, kubeconfig: str | None = None) -> Mapping[str, str]:
-    """From ``address:port`` in the simulated clusters of a network to ``address:port`` on loopback, as for curl's --connect-to.
+    """From ``address:port`` in the simulated or local clusters of a network to ``address:port`` on loopback, as for curl's --connect-to.
 
-    Real clusters, and clusters that do not answer, have no routes.
+    Other clusters, and clusters that do not answer, have no routes.
     """
     from bevel_tui.clusters.connect_clusters import simulation_of
+    from bevel_tui.clusters.local_networks import find_by_context
     from bevel_tui.kube.client import ApiError, KubeClient
     from bevel_tui.records.errors import BevelError
 
     routes: dict[str, str] = {}
     for cluster in network.clusters:
+        if local := find_by_context(cluster.context):
+            routes |= local.routes
+            continue
         try:
             client = await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig)
             try:

@@ -7,6 +7,7 @@ import re
 import sys
 from collections.abc import AsyncIterator
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -118,14 +119,18 @@ def contract_deploy(**given: Any) -> None:
     The arguments go to the constructor or the first call. A chaincode is added to the preset, and the preset is deployed. If the
     contract is unchanged, the command changes nothing.
     """
+    from bevel_tui.local.preset import find_local_network
     from bevel_tui.records.contracts import ContractSource
 
     fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy")}
     source = ContractSource(**fields, **_read_request(given))
     preset = options.require_preset(given["preset"])
     network = options.load_network(preset, given["own"], decide=False)
+    if local := find_local_network(network):
+        source = replace(source, default_registry=local.registry)
     preset_text = None
-    if contracts.add_contract(network, source) is None:
+    # `deploy --local` with a name deploys the stored preset, so a local network keeps the contract without a file
+    if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
         network = options.load_deployed(preset, given["own"], decide=False)
     else:
         preset_text = _edit_preset(preset, source)

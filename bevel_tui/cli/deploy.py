@@ -56,6 +56,7 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui deploy my-network.yaml --yes        no prompt
       bevel-tui deploy my-network                   resume a stopped network
       bevel-tui deploy besu-two-clusters --sandbox  rehearse
+      bevel-tui deploy besu-two-clusters --local    run on this machine, with kind
     """
     ctx.exit(deploy(shared.require_preset(preset), **given))
 
@@ -77,6 +78,7 @@ class Deployment:
     output: str
     color: str
     speed: float
+    local: bool = False
 
 
 def deploy(preset: str, **options: object) -> int:
@@ -87,6 +89,7 @@ def deploy(preset: str, **options: object) -> int:
 
 async def _run_deployment(preset: str, options: Deployment) -> int:
     from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.local.preset import is_local
     from bevel_tui.output import short_summary
     from bevel_tui.output.choose_renderer import results
     from bevel_tui.views.next_steps import after, lines
@@ -94,11 +97,16 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
 
     if options.output == "screen" and not shows_screens():
         raise BevelError(Code.USAGE, "-o screen needs a terminal.", remedy="Use -o text or -o jsonl.")
-    network = shared.load_network(preset, options.own, decide=False)
+    if options.local and (options.sandbox or shared.named_contexts()):
+        message = "--local creates its own clusters, so it cannot be combined with --sandbox or --context."
+        raise BevelError(Code.USAGE, message, remedy="Omit one of the options.")
+    network = shared.load_network(preset, options.own, decide=False, local=options.local)
     preset_file = preset if shared.get_found_network() is None else None
     plan = api.plan(network)
     for source in filter(None, (options.charts, options.gateway_charts)):
         _must_exist(source)
+    if is_local(network) and not options.sandbox:
+        network = await _start_local_clusters(network, preset)
     run_options = RunOptions(
         kubeconfig=options.kubeconfig,
         charts=options.charts,
@@ -108,7 +116,7 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
         forget_clusters=options.forget_clusters,
         corrections=options.corrections,
     )
-    if not options.sandbox and not options.yes:
+    if not (options.sandbox or options.local or options.yes):
         await confirm_effects(
             f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
             network,
@@ -189,6 +197,19 @@ async def _open_clusters(network: Network, options: Deployment) -> AsyncIterator
 
     async with simulate_clusters(network, speed=options.speed) as simulated:
         yield simulated
+
+
+async def _start_local_clusters(network: Network, preset: str) -> Network:
+    """Create or start the clusters, and return the network to deploy. Raises BevelError.
+
+    A name cannot have edits, so it stands for the preset that the clusters store, with what other commands have added.
+    """
+    from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.local.containers import start_clusters
+    from bevel_tui.output.text_stream import Paper
+
+    await start_clusters(network, Paper(sys.stderr).line)
+    return (await read_deployed(network) if shared.is_name(preset, network) else None) or network
 
 
 def _must_exist(charts: str) -> None:

@@ -21,6 +21,7 @@ def command(output: str) -> None:
         "settings": locations.settings_file(),
         "runs": locations.runs(),
         "sandboxes": locations.sandboxes(),
+        "local": locations.local_networks(),
         "charts": locations.charts(),
     }
     if output == "json":

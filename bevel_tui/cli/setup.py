@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import gc
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager, contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -142,8 +142,18 @@ def _build_hooks(speed: float) -> Hooks:
                     timeout=12,
                 )
 
+        @asynccontextmanager
+        async def create_clusters(network: Network) -> AsyncIterator[tuple[Network, str | None]]:
+            from bevel_tui.local.containers import start_clusters
+            from bevel_tui.local.preset import use_local_clusters
+
+            network = use_local_clusters(network)
+            await start_clusters(network, lambda text: app.notify(text, timeout=60))
+            yield network, setup.kubeconfig
+
         rehearsal = setup.simulated is not None
         run = Deployment(
+            clusters=create_clusters if setup.is_local else None,
             network=setup.aim(network),
             options=RunOptions(kubeconfig=setup.kubeconfig, allow_destructive=setup.consent),
             preset=str(setup.saved) if setup.saved is not None else None,
@@ -205,6 +215,7 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
         str(outcome.path),
         own=(),
         sandbox=outcome.sandbox,
+        local=setup.is_local,
         kubeconfig=setup.kubeconfig,
         charts=None,
         gateway_charts=None,

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
@@ -120,7 +121,12 @@ async def close_connections(clusters: Iterable[Access]) -> None:
 
 
 async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> Access:
-    client = await open_cluster(context, kubeconfig)
+    try:
+        client = await open_cluster(context, kubeconfig)
+    except BevelError as error:
+        if local := find_by_context(context):
+            error.remedy = local.start_remedy
+        raise
     try:
         simulation = await simulation_of(client)
         file = Path(kubeconfig) if kubeconfig else None

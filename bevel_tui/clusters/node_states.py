@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
@@ -27,7 +26,6 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State, sees_everybody
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Object, find_condition, find_owner, has_ready_condition, parse_time
@@ -126,16 +124,14 @@ class NodeReader:
 
     async def _ask(self, node: LedgerNode) -> list[CheckResult]:
         """Probe a node's endpoints as a stranger, without any credentials."""
+        from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
         from bevel_tui.reachability.checks import check_cluster
-        from bevel_tui.reachability.dns.resolver import Resolver
 
         endpoints = self._list_endpoints(node)
         if not endpoints:
             return []
         near = self.clusters.get(node.cluster) or next(iter(self.clusters.values()))
-        simulation = near.simulation and (await simulation_of(near.client) or near.simulation)
-        dialer = Dialer(dict(simulation.dial)) if simulation else Dialer()
-        authority = simulation.dns if simulation else None
+        dialer = await read_dialer(near)
         checks = platform(self.network.platform.type).checks()
         results = check_cluster(
             node.cluster,
@@ -143,7 +139,7 @@ class NodeReader:
             None,
             addresses=(),
             service_ports=None,
-            resolver=Resolver.choose(dialer, authority=authority, resolvers=self.network.dns.resolvers),
+            resolver=make_resolver(near, self.network, dialer),
             dialer=dialer,
             trust={},
             probes={**checks.probes, **checks.preliminary_probes},

@@ -17,6 +17,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.local_networks import find_by_context, list_local_networks
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.helm.child_process import run_child
@@ -61,7 +62,9 @@ async def build_images(run: Run) -> None:
             )
             run.emit(Notice(text=text, code=CODE_NOT_RUN))
         elif not await _is_running(build, run.clusters):
-            builder = await choose_builder(build, environment)
+            # the local registry has no TLS, and a program named docker may be podman
+            local = find_by_context(clusters[0].context)
+            builder = local.engine if local else await choose_builder(build, environment)
             architecture = await _find_architecture(clusters)
             run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
             await build_and_push(build, builder, architecture, environment, lambda text: run.emit(Notice(text=text)))
@@ -140,7 +143,9 @@ async def build_and_push(
     if code:
         raise BevelError(Code.BUILD_FAILED, f"{builder} could not build {build.subject}.", details=tuple(lines))
     report(f"Pushing {build.image}")
-    code, lines = await _run_builder([builder, "push", build.image], environment)
+    is_local = any(build.image.startswith(f"{local.registry}/") for local in list_local_networks())
+    options = ["--tls-verify=false"] if is_local and builder != "docker" else []  # docker does so for loopback
+    code, lines = await _run_builder([builder, "push", *options, build.image], environment)
     if code:
         raise BevelError(
             Code.BUILD_FAILED,

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.text_files import NotTextError, read_text
@@ -162,12 +163,13 @@ class Kubeconfig:
 
 
 def kubeconfig_paths(explicit: str | None = None) -> tuple[Path, ...]:
-    """Return the files to read, in order: the explicit one, else those of $KUBECONFIG, else ~/.kube/config."""
+    """Return the files to read, in order: the explicit one, else those of $KUBECONFIG or ~/.kube/config, and of local clusters."""
     if explicit:
         return (Path(explicit).expanduser(),)
     path_list = os.environ.get("KUBECONFIG", "")
     paths = tuple(Path(p).expanduser() for p in path_list.split(os.pathsep) if p)
-    return paths or (Path.home() / ".kube" / "config",)
+    local_paths = sorted(locations.local_networks().glob(f"*/{locations.LOCAL_KUBECONFIG}"))
+    return tuple(dict.fromkeys((*(paths or (Path.home() / ".kube" / "config",)), *local_paths)))
 
 
 def read(explicit: str | None = None) -> Kubeconfig:

@@ -9,8 +9,9 @@ from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextman
 from typing import Any, cast
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
-from bevel_tui.clusters.connect_clusters import cluster_error, simulation_of
+from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.interfaces import Cluster, PlanLike
 from bevel_tui.clusters.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.clusters.pod_commands import ClusterPods
@@ -23,9 +24,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.checks import SOCKETS
-from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.fields import SecretRef
@@ -71,13 +70,8 @@ class ClusterLedger(ClusterPods):
             endpoints = await locate_endpoints(endpoints, access.client, self._plan)
             certificates = await read_ca_certificates(access, endpoints)
             tokens = await read_tokens(access, endpoints)
-        simulation = await simulation_of(near.client) if near.simulation is not None else None
-        dialer = Dialer(dict(simulation.dial)) if simulation is not None else Dialer()
-        resolver = Resolver.choose(
-            dialer,
-            authority=simulation.dns if simulation is not None else None,
-            resolvers=self._network.dns.resolvers,
-        )
+        dialer = await read_dialer(near)
+        resolver = make_resolver(near, self._network, dialer)
 
         async def reach(endpoint: Endpoint) -> LedgerNode:
             if not endpoint.exposed:

@@ -40,6 +40,8 @@ class ContractSource(ContractRequest):
     """Where the contract is already deployed. Only its name and its interface are recorded."""
     registry: str = ""
     """``HOST/PATH`` to which the contract's image is pushed."""
+    default_registry: str = ""
+    """The registry if neither `registry` nor the preset names one."""
     collections: Path | None = None
     """A file that defines private data collections."""
     policy: str = ""

@@ -60,6 +60,7 @@ class Code(StrEnum):
     LEDGER_UNREACHABLE = "ledger-unreachable"
     TIMEOUT = "timed-out"
     SANDBOX = "sandbox-failed"
+    LOCAL = "local-clusters"
     INTERRUPTED = "interrupted"
 
 
@@ -98,6 +99,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.LEDGER_UNREACHABLE: ExitCode.UNREACHABLE,
     Code.TIMEOUT: ExitCode.TIMEOUT,
     Code.SANDBOX: ExitCode.FAILED,
+    Code.LOCAL: ExitCode.CLUSTER,
     Code.INTERRUPTED: ExitCode.INTERRUPTED,
 }
 
@@ -144,6 +146,7 @@ REMEDY: dict[Code, str] = {
     Code.LEDGER_UNREACHABLE: "To find out why the node does not respond, run `bevel-tui check`.",
     Code.TIMEOUT: "Run the same command again to continue, or increase --timeout.",
     Code.SANDBOX: "Run `bevel-tui sandbox up` separately and check its output.",
+    Code.LOCAL: "Correct the cause, then run the same command again. See also https://kind.sigs.k8s.io/docs/user/known-issues/",
     Code.INTERRUPTED: "Run the same command again to continue.",
 }
 

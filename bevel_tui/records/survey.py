@@ -72,6 +72,12 @@ class SurveyRow:
     #: other contexts for the same cluster
     same_as: tuple[str, ...] = ()
     simulated: bool | None = None
+
+    @property
+    def is_planned(self) -> bool:
+        """Whether the row stands for a local cluster that the deployment will create."""
+        return self.provider == "kind" and not self.server
+
     #: facts that could not be read, as text
     unread: tuple[str, ...] = ()
 

@@ -238,8 +238,8 @@ def _check_load_balancers(kubeconfig: Kubeconfig, environ: Mapping[str, str]) ->
             summary=f"{program_path}, which must be running" if program_path else "cloud-provider-kind is not on PATH",
             remedy=None
             if program_path
-            else "For a multi-cluster network, run cloud-provider-kind or install MetalLB in each cluster "
-            "(docs/clusters.md). A single cluster needs neither.",
+            else "For a multi-cluster network, use `bevel-tui deploy --local`, or run cloud-provider-kind. "
+            "A single cluster needs neither.",
         )
     if "minikube" in names:
         yield Answer(

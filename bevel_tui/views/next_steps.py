@@ -40,15 +40,24 @@ def after(
     `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run. With the
     `network`, commands name it in the place of its file, if that name is enough to find it.
     """
+    from bevel_tui.clusters.local_networks import locate_kubeconfig
+    from bevel_tui.local.preset import find_local_network
+
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the remedy says what to do
     if rehearsal:
         return tuple(_after_rehearsal(preset, flags))
     kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
     options = f"--preset {quoted(preset)}{flags}{kubeconfig_option}" if preset is not None else ""
-    if network is not None and not flags and not any(cluster.kubeconfig for cluster in network.clusters):
+    local = find_local_network(network) if network is not None else None
+    if network is not None and not flags and (local or not any(cluster.kubeconfig for cluster in network.clusters)):
         options = f"{network.name}{kubeconfig_option}"
-    steps = _after_deployment(finished, preset, flags, kubeconfig, records_missing, options)
+    steps = list(_after_deployment(finished, preset, flags, kubeconfig, records_missing, options))
+    if local is not None:
+        use_kubectl = f"export KUBECONFIG={quoted(locate_kubeconfig(local.name))}"
+        steps += [NextStep("Use kubectl with the local clusters", use_kubectl)]
+        if options:
+            steps += [NextStep("Delete the local clusters and the ledger", f"bevel-tui destroy {options} --purge-data")]
     if not options:
         return tuple(steps)
     urgent = [NextStep("Close the network to strangers", f"bevel-tui close {options}")] if is_closable(checks) else []

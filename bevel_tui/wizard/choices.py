@@ -91,6 +91,7 @@ WAYS: dict[str, tuple[str, str]] = {
         "Try it without a cluster",
         "Rehearse everything on two simulated clusters on this machine.",
     ),
+    "local": ("Create clusters on this machine", "Run a real network in containers. Needs kind, and docker or podman."),
     "open": ("Open a preset", "Continue with a saved preset, or start from an example."),
     "adopt": (
         "Adopt a running network",

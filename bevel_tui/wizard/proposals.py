@@ -103,7 +103,7 @@ def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
         )
     if text.startswith("gke_"):
         text = text.rpartition("_")[2]
-    for prefix in ("kind-", "k3d-", "admin@", "kubernetes-admin@", "bevel-", "sandbox-"):
+    for prefix in ("kind-", "k3d-", "admin@", "kubernetes-admin@", "bevel-", "sandbox-", "local-"):
         text = text.removeprefix(prefix)
     text = re.sub(r"[^a-z0-9]+", "-", text).strip("-")[:40].strip("-") or "cluster"
     used, name, number = set(taken), text, 2
@@ -228,8 +228,8 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> Any:
             for i, c in enumerate(draft.clusters)
             if c.get("domain")
         ]
-        simulated = bool(row and row.simulated)
-        return domain(name, simulated=simulated, others=known_domains, number=_network_number(draft))
+        needs_no_zone = bool(row and (row.simulated or row.is_planned))
+        return domain(name, simulated=needs_no_zone, others=known_domains, number=_network_number(draft))
     if key == "provider":
         # another provider would change the releases of a running network
         return PROVIDERS.get(row.provider or "") if row and draft.said(("name",)) not in row.networks else None

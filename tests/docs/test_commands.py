@@ -18,8 +18,8 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 #: a command -> why it is not run here
 NOT_HERE = {
     r"curl -s localhost:8548 ": "it needs kubectl port-forward, which simulated clusters refuse",
-    r"(kind|k3d|minikube|sudo cloud-provider-kind) ": "starts clusters in containers",
-    r"bevel-tui \S+ .*=(kind|k3d)-": "clusters in containers",
+    r"bevel-tui deploy .*--local": "clusters in containers: .ci/published-images runs it",
+    r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "the network of --local",
     r"kubectl get prometheus ": "the types of the Prometheus operator",
     r"bevel-tui export .*alert-rules": "the preset of the page: tests/export/test_alert_rules.py exports one",
     r"bevel-tui deploy .*--domain auto": "the reader's clusters: tests/deploy/test_gateway_names.py deploys with --domain auto",

@@ -402,6 +402,20 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
         assert setup.draft.gateway == "none"
 
 
+async def test_the_wizard_offers_clusters_on_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    deployed = Deployed()
+    app, setup = wizard(monkeypatch, tmp_path, (), hooks=Hooks(deploy=deployed))
+    async with running(app, (80, 24)) as pilot:
+        await ready_now(pilot)
+        await press(pilot, "enter")
+        shows(pilot, "2 of 2 selected", "to be created")
+        await press(pilot, "ctrl+r", "ctrl+n")
+        shows(pilot, "local.besu-network.west")
+        await press(pilot, "d")
+    assert [cluster.domain for cluster in deployed.calls[0][0].clusters] == ["east.example.test", "west.example.test"]
+    assert setup.command().endswith(" --local")
+
+
 async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     stopped: list[str] = []
 

@@ -7,6 +7,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.state.find_networks import FoundNetwork, Search, find_networks
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
@@ -56,15 +57,16 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
 def _describe_no_network(search: Search, name: str | None) -> NoNetworkError:
     """Return the error for a search without a result."""
     details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
+    stopped = next(filter(None, map(find_by_context, search.failures)), None)
+    start_remedy = stopped.start_remedy if stopped else None
     if search.is_blind:
-        return NoNetworkError(
-            Code.CLUSTER_UNREACHABLE, "None of the clusters in the kubeconfig can be used.", details=details
-        )
+        message = "None of the clusters in the kubeconfig can be used."
+        return NoNetworkError(Code.CLUSTER_UNREACHABLE, message, details=details, remedy=start_remedy)
     return NoNetworkError(
         Code.USAGE,
         f"No network {f'named {name} ' if name else ''}was found in your contexts.",
         details=details,
-        remedy="Specify a preset file, or the kubeconfig of the network (--kubeconfig).",
+        remedy=start_remedy or "Specify a preset file, or the kubeconfig of the network (--kubeconfig).",
     )
 
 

@@ -209,6 +209,11 @@ speed = click.option(
 #: the options of a deployment, except `preset`
 deployment = options(
     click.option("--sandbox", is_flag=True, help="Rehearse on simulated clusters on this machine."),
+    click.option(
+        "--local",
+        is_flag=True,
+        help="Create or start kind clusters on this machine, and deploy to them without a question.",
+    ),
     kubeconfig,
     charts,
     timeout,
@@ -236,7 +241,7 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     Raises BevelError.
     """
     ctx = click.get_current_context()
-    if ctx.params.get("sandbox") or (name is not None and not _NAME.fullmatch(name)):
+    if ctx.params.get("sandbox") or ctx.params.get("local") or (name is not None and not _NAME.fullmatch(name)):
         return
     from bevel_tui.network import shipped
 
@@ -249,6 +254,8 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     try:
         deployed = deployed_network.find_deployed_network(name, named_contexts(), kubeconfig)
     except deployed_network.NoNetworkError as error:
+        if name is not None and _find_local_copy(name) is not None:
+            return
         if name is None or (prefers_deployed and not is_preset and error.code == Code.CLUSTER_UNREACHABLE):
             raise
         return  # `load_network` reports a preset that does not exist
@@ -262,6 +269,51 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
         _write_note(f"Found the {state} network {deployed.found.name} in context {', '.join(deployed.found.contexts)}.")
     if deployed.found.state == "unrecorded":
         _write_note("The clusters store only its first preset. If you have changed that since, specify your file.")
+
+
+def _may_use_local(name: str) -> bool:
+    """Whether the network has local clusters, and the command line leads to no others. Raises BevelError."""
+    from bevel_tui.clusters.local_networks import find_by_context, read_local_network
+
+    ctx = click.get_current_context()
+    return (
+        not ctx.params.get("sandbox")
+        and read_local_network(name) is not None
+        and ctx.get_parameter_source("kubeconfig") is not click.core.ParameterSource.COMMANDLINE
+        and all(find_by_context(context.rpartition("=")[2]) for context in named_contexts())
+    )
+
+
+def _find_local_copy(name: str) -> str | None:
+    """The copy of the preset of a local network, for a name that no file has. Raises BevelError."""
+    from bevel_tui.clusters.local_networks import locate_preset
+
+    return str(locate_preset(name)) if _may_use_local(name) and not Path(name).is_file() else None
+
+
+def _choose_clusters(network: Network, *, local: bool) -> Network:
+    """The network in its local clusters, if the command means those. Raises BevelError."""
+    if not (local or _may_use_local(network.name)):
+        return network
+    from bevel_tui.local.preset import has_other_clusters, is_local, use_local_clusters
+
+    ctx = click.get_current_context()
+    if has_other_clusters(network, ctx.params.get("kubeconfig")):
+        if not local:
+            return network
+        # the commands that are proposed afterwards must not lead to the preset's own clusters
+        clusters = use_local_clusters(network).clusters
+        ctx.meta[_CONTEXTS] = tuple(f"{cluster.name}={cluster.context}" for cluster in clusters)
+    elif not (local or is_local(network)) and "yes" in ctx.params:  # the command changes clusters
+        _write_note(f"The preset's contexts do not exist, so this command uses the local clusters of {network.name}.")
+    return use_local_clusters(network)
+
+
+def is_name(preset: str, network: Network) -> bool:
+    """Whether `preset` is the name of the network or of a shipped preset, and so cannot have edits."""
+    from bevel_tui.network import shipped
+
+    return preset.removesuffix(".yaml") in (network.name, *shipped.names()) and not Path(preset).is_file()
 
 
 def get_found_network() -> DeployedNetwork | None:
@@ -281,26 +333,35 @@ def require_preset(preset: str | None) -> str:
     return deployed.network.name
 
 
-def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True) -> Network:
+def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, local: bool = False) -> Network:
     """The Network of the current command: its preset, or that of the network that was found, with `--as`, `-n`, `--context` and
-    `--domain` applied.
+    `--domain` applied. It is in its local clusters with `local`, or if those are the only ones that exist.
 
     With `decide`, domains `auto` and example domains are replaced by those that a deployment has decided. For this, clusters
     are read. Commands that plan or deploy do it themselves. Raises BevelError.
     """
     from bevel_tui import api
+    from bevel_tui.clusters.local_networks import find_by_context
+    from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in, seen_by
     from bevel_tui.network.recorded_domains import has_example_domains
     from bevel_tui.output.text_stream import Paper
     from bevel_tui.records.shell import quoted
 
+    deployed = get_found_network()
+    if deployed is not None:
+        network = seen_by(deployed.network, (*own, *organizations_in(deployed.network, named_namespaces())))
+        if find_by_context(network.clusters[0].context):
+            network = _choose_clusters(network, local=False)
+    else:
+        source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
+        network = api.load(source, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
+        network = _choose_clusters(network, local=local)
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     tail = repeat_options(own) + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
-    if (deployed := get_found_network()) is not None:
-        Paper.preset_option = f"{deployed.network.name}{tail}"
-        return seen_by(deployed.network, (*own, *organizations_in(deployed.network, named_namespaces())))
-    Paper.preset_option = f"--preset {quoted(preset)}{tail}"
-    network = api.load(preset, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
+    Paper.preset_option = f"{network.name}{tail}" if deployed is not None else f"--preset {quoted(preset)}{tail}"
+    if deployed is not None:
+        return network
     if not (decide and (network.has_undecided_domains or has_example_domains(network))):
         return network
     import asyncio

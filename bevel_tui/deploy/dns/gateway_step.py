@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import json
 
+from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import DONE, Result, skip_for
+from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.network.rules.load_balancers import describe_ended_tls
 from bevel_tui.records.events import AddressKnown, Notice, StepWaiting
@@ -40,6 +43,8 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         missing = _find_missing_ports(step, service) if service is not None else ()
         if service is not None and balancer_addresses(service) and not missing:
             return _record_addresses(ctx, step, service, "ok")
+        if service is not None and not balancer_addresses(service):
+            await assign_local_address(ctx.access(step), service)
         waiting = (_describe_wait(step, service, missing),)
         if waiting != reported:
             reported = waiting
@@ -55,6 +60,21 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
             seconds_left -= 1.0
         await board.changed(stamp, 1.0)
     return Result("cancelled", "stopped while waiting for an address")
+
+
+async def assign_local_address(access: Access, service: Object) -> None:
+    """A local cluster has no load balancer. kube-proxy forwards what arrives for an address in the status, so the node's is enough."""
+    local = find_by_context(access.context)
+    if local is None or get_spec(service).get("type") != "LoadBalancer":
+        return
+    address = local.clusters[access.context.rpartition(".")[2]].address
+    try:
+        await access.client.replace(
+            {**service, "status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, subresource="status"
+        )
+    except ApiError as error:
+        if error.status != 409:  # the watch brings the newer Service
+            raise
 
 
 def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> str:

@@ -7,8 +7,8 @@ from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
-from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.pod_commands import ClusterPods
@@ -63,22 +63,9 @@ class LiveReach:
         #: cluster and domain by the owner id of their external-dns
         self._owners: dict[str, tuple[str, str]] = {}
 
-    def _make_dialer(self, access: Access) -> Dialer:
-        return Dialer(dict(access.simulation.dial)) if access.simulation is not None else Dialer()
-
-    async def _dialer_now(self, access: Access) -> Dialer:
-        """A dialer that also knows the ports that simulated gateways have opened since this run connected."""
-        if access.simulation is None:
-            return Dialer()
-        return Dialer(dict((await simulation_of(access.client) or access.simulation).dial))
-
     def _choose_resolver(self, access: Access) -> Resolver:
         if access.name not in self._resolvers:
-            self._resolvers[access.name] = Resolver.choose(
-                self._make_dialer(access),
-                authority=access.simulation.dns if access.simulation is not None else None,
-                resolvers=self._network.dns.resolvers,
-            )
+            self._resolvers[access.name] = make_resolver(access, self._network, make_dialer(access))
         return self._resolvers[access.name]
 
     async def gate(
@@ -126,9 +113,9 @@ class LiveReach:
         if step.update is None:
             raise ValueError(f"{step.id} has no server that accepts updates")
         if access.simulation is not None:
-            return Updater(self._make_dialer(access), access.simulation.dns, None, timeout)
+            return Updater(make_dialer(access), access.simulation.dns, None, timeout)
         key = Key(step.update.key_name, step.update.key_algorithm, secret)
-        return Updater(self._make_dialer(access), step.update.server, key, timeout)
+        return Updater(make_dialer(access), step.update.server, key, timeout)
 
     async def leads(self, access: Access, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
         """Whether the domain leads to the gateway. None if no authoritative server answers.
@@ -202,7 +189,7 @@ class LiveReach:
         cluster = self._network.cluster(step.cluster)
         if gateway is not None and addresses and step.domain and self._network.dns_mode(cluster) == "external-dns":
             yield await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
-        doors = dict((await self._dialer_now(access)).routes)
+        doors = dict((await read_dialer(access)).routes)
         trust = {} if ready is not None else await read_ca_certificates(access, step.endpoints)
         tokens = {} if ready is not None else await read_tokens(access, step.endpoints)
 
@@ -213,7 +200,7 @@ class LiveReach:
                 await ready(endpoint)
                 trust.update(await read_ca_certificates(access, (endpoint,) if endpoint is not None else ()))
                 tokens.update(await read_tokens(access, (endpoint,) if endpoint is not None else ()))
-                doors.update((await self._dialer_now(access)).routes)
+                doors.update((await read_dialer(access)).routes)
 
         async for result in check_cluster(
             step.cluster,
@@ -295,7 +282,7 @@ class LiveReach:
 
     async def _open_interface(self, access: Access, endpoint: Endpoint) -> NodeInterface:
         """A node's interface, with the same connection as in `check_cluster`."""
-        dialer = await self._dialer_now(access)
+        dialer = await read_dialer(access)
         via = endpoint.host
         if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
             via = next(iter((await self._choose_resolver(access).lookup(endpoint.host)).addresses), endpoint.host)
@@ -395,7 +382,7 @@ class LiveReach:
             addresses=(),
             service_ports=None,
             resolver=self._choose_resolver(near),
-            dialer=await self._dialer_now(near),
+            dialer=await read_dialer(near),
             trust=trust,
             tokens=tokens,
             probes=self._checks.probes,

@@ -45,6 +45,7 @@ from bevel_tui.deploy.install import aggregated_roles, terminating_crds
 from bevel_tui.deploy.install.api_outage import check_response, describe_error, remedy_for, retry_after_outage
 from bevel_tui.deploy.losses import irreversible_changes
 from bevel_tui.deploy.remove import left_after_destroy
+from bevel_tui.deploy.remove.local_clusters import purge_local_clusters
 from bevel_tui.deploy.replan import make_final_plan
 from bevel_tui.deploy.run.network_leases import hold_leases
 from bevel_tui.deploy.run.network_records import records_id, refuse_changed_records
@@ -70,6 +71,8 @@ Found = dict[str, dict[tuple[str, str], tuple[Record, ...]]]
 
 async def destroy_body(run: Run) -> bool:
     """Run a removal. Return False if it was stopped before any change. Raises BevelError."""
+    if await purge_local_clusters(run):
+        return True
     installed_releases = await run.cancel.unless_stopped(_prepare_removal(run))
     if installed_releases is None:
         return False

@@ -9,7 +9,7 @@ from typing import Any
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Cluster, Network
 from bevel_tui.records.steps import Endpoint
 
 _TEMPLATES = Path(__file__).with_name("contracts")
@@ -32,14 +32,15 @@ def _list_credentials(endpoint: Endpoint) -> list[tuple[str, str, PublicText]]:
     ]
 
 
-def _build_port_forward(endpoint: Endpoint, context: str) -> list[str]:
+def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
     """The command that forwards a free port of the user's machine to a node."""
     host, _, port = endpoint.service.rpartition(":")
     service, _, namespace = host.partition(".")
     return [
         "kubectl",
+        *(["--kubeconfig", str(Path(cluster.kubeconfig).expanduser().absolute())] if cluster.kubeconfig else []),
         "--context",
-        context,
+        cluster.context,
         "-n",
         namespace,
         "port-forward",
@@ -58,7 +59,6 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
     files = {name: (_TEMPLATES / f"{name}.tpl").read_text("utf-8") for name in ("client.py", "connection.py")}
     files["requirements.txt"] = "web3>=7,<9\n"
     files[".gitignore"] = "*.key\n*.token\n.venv/\n"
-    contexts = {cluster.name: cluster.context for cluster in network.clusters}
     for endpoint in (endpoint for endpoint in endpoints if endpoint.probe in ("json-rpc", "ws")):
         node = nodes.setdefault(
             (endpoint.organization, endpoint.release),
@@ -67,7 +67,7 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
         node["ws" if endpoint.probe == "ws" else "rpc"] = endpoint.url
         node["exposed"] = endpoint.exposed
         if endpoint.probe == "json-rpc" and not endpoint.exposed:
-            node["portForward"] = _build_port_forward(endpoint, contexts[endpoint.cluster])
+            node["portForward"] = _build_port_forward(endpoint, network.cluster(endpoint.cluster))
         for field, file_name, place in _list_credentials(endpoint):
             if place in texts:
                 node[field], files[file_name] = file_name, texts[place]

@@ -43,6 +43,7 @@ class NameChecks:
         zone."""
         is_fixed = (
             self.resolver.authorities
+            or self.resolver.domains
             or self.resolver.is_in_hosts_file(host)
             or address_names.read_address(self.domain) is not None
         )

@@ -40,6 +40,7 @@ class Resolver:
     - `recursive`: resolvers of this machine and of the preset.
     - `timeout`: seconds for one question to one server. UDP is tried twice.
     - `hosts_file`: a hosts file, whose names no server is asked for. None: no such file counts.
+    - `domains`: the address of all names in a domain of local clusters. Only their pods have a server for these.
     """
 
     dialer: Dialer
@@ -47,6 +48,7 @@ class Resolver:
     recursive: tuple[Server, ...] = ()
     timeout: float = 2.0
     hosts_file: Path | None = None
+    domains: Mapping[str, str] = field(default_factory=dict)
     _zones: dict[str, Zone] = field(default_factory=dict)
     _walked: dict[str, Zone] = field(default_factory=dict)
     _first: asyncio.Lock = field(default_factory=asyncio.Lock)
@@ -87,6 +89,11 @@ class Resolver:
         If an alias (CNAME) leads out of the zone, the authoritative servers of its target are asked. Failures of
         servers are outcomes, never exceptions. A name in the hosts file has its addresses from there.
         """
+        for domain, address in self.domains.items():
+            if f".{name}".endswith(f".{domain}"):
+                source = Server("the description of the local clusters")
+                answer = Answer(source, name, "answer", (address,), authoritative=True)
+                return Lookup(name, Zone(None, (source,)), (answer,), "answer", (address,))
         if listed_addresses := self._find_in_hosts_file(name):
             file = Server(str(self.hosts_file))
             answer = Answer(file, name, "answer", listed_addresses, authoritative=True)

@@ -38,7 +38,7 @@ def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tup
     """The cells of a context in these columns."""
     grey = "dim" if row.state in ("dead", "waiting") else ""
     mark = Text("[x]" if used else "[ ]", style="bold" if used else grey)
-    state = Text(_STATES[row.state], style=grey)
+    state = Text(_state_text(row), style=grey)
     context = shortened(row.context, columns["Context"])
     if row.state == "dead":
         cells_by_column = {"Use": mark, "Context": Text(context, style=grey), "State": state}
@@ -53,6 +53,10 @@ def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tup
         },
     }
     return tuple(cells_by_column[name] for name in columns)
+
+
+def _state_text(row: SurveyRow) -> str:
+    return "to be created" if row.is_planned else _STATES[row.state]
 
 
 def _context_facts(row: SurveyRow) -> dict[str, str]:
@@ -70,7 +74,7 @@ def _context_facts(row: SurveyRow) -> dict[str, str]:
 
 def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
     """The columns that fit into `room` cells, with their widths. Context names get the remaining width."""
-    row_facts = [{**_context_facts(row), "Context": row.context, "State": _STATES[row.state]} for row in rows]
+    row_facts = [{**_context_facts(row), "Context": row.context, "State": _state_text(row)} for row in rows]
     chosen_widths = {name: width for name, width, _ in _COLUMNS}
     longest = max((len(facts["Context"]) for facts in row_facts), default=64)
     for name in chosen_widths.keys() - {"Use"} if row_facts else ():
@@ -119,6 +123,8 @@ def context_details(row: SurveyRow, *, low: bool) -> Content | Facts:
     lines: list[tuple[str, str]] = [("server", row.server or "none")]
     if row.state == "dead":
         lines += [("cause", row.cause), ("remedy", row.remedy)]
+    elif row.is_planned:
+        lines += [("state", "the deployment creates this cluster on this machine")]
     elif row.state == "login":
         lines += [("log in", f"{row.cause}: press L")]
     elif row.state in ("waiting", "asking"):

@@ -19,7 +19,7 @@ from bevel_tui import api
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.ui.wizard.session import SANDBOX_CONTEXTS, Setup
+from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.state_labels import clean, plural
 from bevel_tui.wizard import choices as platforms
 from bevel_tui.wizard import questions
@@ -182,7 +182,8 @@ class PlainWizard:
             contexts = ()
         ways = ["new", "open", *(["adopt"] if contexts else []), "import"]
         if self._offer:
-            ways.insert(1 if contexts else 0, "sandbox")
+            position = 1 if contexts else 0
+            ways[position:position] = ["sandbox", "local"]
         choices: list[Choice] = [(way, ": ".join(WAYS[way]), None) for way in ways]
         if not contexts:
             new_index = ways.index("new")
@@ -194,6 +195,9 @@ class PlainWizard:
             self._adopt_network()
         elif way == "import":
             self._import_network()
+        elif way == "local":
+            self.setup.plan_local_clusters(LOCAL_CONTEXTS)
+            self.setup.draft.pick(LOCAL_CONTEXTS)
         elif way == "sandbox":
             self._sandbox = True
             self.setup.kubeconfig = None
@@ -254,7 +258,7 @@ class PlainWizard:
         """Ask the questions of a section. Advanced settings are asked only if the user wants it."""
         number = next(i for i, s in enumerate(questions.SECTIONS, start=1) if s.id == section.id)
         self.ask.say(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}: {section.sentence}")
-        if section.id == "clusters" and not self._sandbox:
+        if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
             self._pick_clusters()
         if section.id == "organizations":
             self._ask_organization_count()

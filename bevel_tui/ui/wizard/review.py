@@ -390,6 +390,7 @@ class ReviewScreen(StepScreen):
         assert network is not None  # noqa: S101 - it has no errors
         simulated = self.setup.is_simulated
         plan = api.plan(network)
+        network = self.setup.aim(network)
         width = max(len(name) for name, _ in targets(network)) if targets(network) else 0
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in targets(network))
         if isinstance(self._comparison, Comparison):
@@ -419,6 +420,8 @@ class ReviewScreen(StepScreen):
                 self._start_deployment()
 
         title = "Deploy to simulated clusters?" if simulated else "Deploy to real clusters?"
+        if self.setup.is_local:
+            title = "Deploy to clusters on this machine?"
         self.app.push_screen(Dialog(title, "\n\n".join(parts), answers), answered)
 
     def _offer_rehearsal(self, unknown: tuple[str, ...]) -> None:
@@ -426,6 +429,8 @@ class ReviewScreen(StepScreen):
         sandbox = self.setup.hooks.sandbox is not None
         text = f"Your kubeconfig has no context {' and no context '.join(unknown)}."
         answers = [Answer("choose", "Choose other clusters", "c"), Answer("back", "Back to the review", "b")]
+        if len(unknown) == len(self.draft.contexts):
+            answers.insert(0, Answer("local", "Create clusters on this machine", "l"))
         if sandbox:
             text += (
                 "\n\nYou can rehearse the deployment on simulated clusters on this machine. No containers are started."
@@ -436,6 +441,10 @@ class ReviewScreen(StepScreen):
             if answer == "rehearse":
                 self.notify("Simulated clusters are starting. This takes a few seconds.")
                 self.run_worker(self._start_rehearsal(), name="sandbox", exclusive=True)
+            elif answer == "local":
+                self.setup.plan_local_clusters(unknown)
+                self.show_answers()
+                self._confirm_deployment()
             elif answer == "choose":
                 self.go("clusters")
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
@@ -40,6 +40,8 @@ class Hooks(NamedTuple):
 
 #: contexts of the simulated clusters on the start screen
 SANDBOX_CONTEXTS = ("bevel-east", "bevel-west")
+#: contexts in the preset for clusters that the deployment creates
+LOCAL_CONTEXTS = ("local-east", "local-west")
 
 
 @dataclass(slots=True)
@@ -113,9 +115,25 @@ class Setup:
         for name in names:
             self.learn(SurveyRow(context=name, server="", simulated=True, state="reachable", complete=True))
 
+    def plan_local_clusters(self, contexts: Iterable[str]) -> None:
+        """Let the deployment create a cluster on this machine for each of these contexts."""
+        from bevel_tui.records.survey import SurveyRow
+
+        for name in contexts:
+            self.learn(SurveyRow(context=name, server="", provider="kind", state="reachable", complete=True))
+
+    @property
+    def is_local(self) -> bool:
+        """Whether the deployment creates all selected clusters."""
+        return self._draft is not None and self._are_planned(self._draft.contexts)
+
+    def _are_planned(self, contexts: Sequence[str]) -> bool:
+        return bool(contexts) and all(name in self.rows and self.rows[name].is_planned for name in contexts)
+
     def unknown_contexts(self) -> tuple[str, ...]:
-        """Selected contexts that no kubeconfig has."""
-        return tuple(name for name in self.draft.contexts if name in self._unknown)
+        """Selected contexts that no kubeconfig has. Local clusters cannot be mixed with others."""
+        contexts = () if self.is_local else self.draft.contexts
+        return tuple(name for name in contexts if name in self._unknown or self._are_planned([name]))
 
     def add_unknown(self) -> None:
         """Add a row for each context that the preset names and no kubeconfig has."""
@@ -202,7 +220,11 @@ class Setup:
             self.learn(replace(row, networks=tuple(other for other in row.networks if other != name)))
 
     def aim(self, network: Network) -> Network:
-        """The network as it is deployed from here: simulated clusters have a kubeconfig of their own."""
+        """The network as it is deployed from here: simulated and local clusters have a kubeconfig of their own."""
+        if network.vault is None and self._are_planned([cluster.context for cluster in network.clusters]):
+            from bevel_tui.local.preset import use_local_clusters
+
+            return use_local_clusters(network)
         if self.simulated is None:
             return network
         clusters = tuple(cluster.model_copy(update={"kubeconfig": None}) for cluster in network.clusters)
@@ -217,6 +239,8 @@ class Setup:
         arguments = ["bevel-tui", "deploy", "--preset", str(self.saved or self.default_path())]
         if self.simulated is not None and not self.is_running:
             arguments.append("--sandbox")
+        elif self.is_local:
+            arguments.append("--local")
         elif self.kubeconfig:
             arguments += ["--kubeconfig", self.kubeconfig]
         for name in consent:

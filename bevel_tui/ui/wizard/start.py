@@ -28,7 +28,7 @@ from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.palette import Command
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.options import Entry, Options
-from bevel_tui.ui.wizard.session import SANDBOX_CONTEXTS, Setup
+from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.state_labels import clean, glyph, style
 from bevel_tui.wizard.choices import WAYS
 
@@ -75,6 +75,8 @@ class StartScreen(BaseScreen):
 
     def _possible_ways(self) -> list[str]:
         ways = ["new", "open", *(["adopt"] if self._clusters else []), "import"]
+        if self.setup.hooks.deploy is not None and self.setup.simulated is None:
+            ways.insert(1 if self._clusters else 0, "local")
         if self.setup.hooks.sandbox is not None:
             ways.insert(1 if self._clusters else 0, "sandbox")
         if self.setup.hooks.dashboard is not None:
@@ -285,6 +287,7 @@ class StartScreen(BaseScreen):
         actions: dict[str, Callable[[], Any]] = {
             "new": self._start_new,
             "sandbox": self._open_sandbox,
+            "local": self._start_local,
             "open": self._ask_preset,
             "adopt": self._adopt_network,
             "import": self._ask_import,
@@ -310,6 +313,18 @@ class StartScreen(BaseScreen):
             confirm_discard(self.app, self.setup, begin)
         else:
             self._open_first_step()
+
+    def _start_local(self) -> None:
+        from bevel_tui.ui.wizard.network_actions import confirm_discard
+
+        def begin() -> None:
+            self.setup.begin()
+            self.setup.rows.clear()
+            self.setup.plan_local_clusters(LOCAL_CONTEXTS)
+            self.setup.draft.pick(LOCAL_CONTEXTS)
+            self._open_first_step()
+
+        confirm_discard(self.app, self.setup, begin)
 
     def _restore_backup(self) -> None:
         from bevel_tui.ui.wizard.network_actions import restore_backup

@@ -161,7 +161,7 @@ async def read_client_files(
     }
     for node in (await list_nodes(access, organization))[:1]:
         settings |= {"organization": organization.name, "node": node.endpoint.release}
-        if node.target is not None and access.is_simulated(organization.cluster):
+        if node.target is not None and node.target.dialer.routes:
             settings["connectTo"] = node.target.dialer.route(node.target.via, node.target.port)
     files = {}
     if identity is not None:

@@ -45,7 +45,7 @@ def get_contract(w3, name):
 
 
 def find_url(node):
-    if "connectTo" in CLIENT:  # simulated clusters have no DNS: they listen on a port of this machine
+    if "connectTo" in CLIENT:  # simulated and local clusters have no DNS: they listen on a port of this machine
         resolve, host = socket.getaddrinfo, urlsplit(node["rpc"]).hostname
         socket.getaddrinfo = lambda name, port, *more, **named: resolve(
             *(CLIENT["connectTo"] if name == host else (name, port)), *more, **named

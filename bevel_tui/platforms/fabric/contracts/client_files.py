@@ -82,17 +82,17 @@ async def _read_settings(
     peer = (await list_peers(network, access, organization))[0]
     settings: dict[str, Any] = {"address": f"{peer.endpoint.host}:{peer.endpoint.port}", "host": peer.endpoint.host}
     if peer.target is None:
-        command = kubectl(network.cluster(organization.cluster).context, View(network).namespace(organization))
+        cluster = network.cluster(organization.cluster)
+        command = kubectl(cluster.context, View(network).namespace(organization), kubeconfig=cluster.kubeconfig)
         settings |= {
             "address": f"127.0.0.1:{PEER_PORT}",
             "portForward": f"{command} port-forward {name_pod(peer)} {PEER_PORT}",
         }
-    elif access.is_simulated(organization.cluster):
+    elif peer.target.dialer.routes:
         address, port = peer.target.dialer.route(peer.target.via, peer.target.port)
-        settings |= {
-            "address": f"{address}:{port}",
-            "note": "The sandbox does not run your code: every call returns nothing.",
-        }
+        settings["address"] = f"{address}:{port}"
+        if access.is_simulated(organization.cluster):
+            settings["note"] = "The sandbox does not run your code: every call returns nothing."
     own_channels = [channel.name for channel in channels(network) if organization.name in channel.participants]
     places = {one.name: [name for name in one.channels if name in own_channels] for one in chaincodes(network)}
     return settings | {

@@ -43,6 +43,8 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     for replaced_field in ("external", "repository", "version", "sequence", "indexes"):
         fields.pop(replaced_field, None)
     fields |= _read_request(network, source, name)
+    if source.default_registry and not (network.registry and network.registry.server):
+        fields.setdefault("registry", source.default_registry)
     if preset_folder is None:
         fields["source"] = str(folder)
     elif name not in entries or not _has_source(entries[name], folder, preset_folder):

@@ -1,0 +1,84 @@
+"""The configuration of kind, CoreDNS and containerd, and the kubeconfig. All functions are pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from bevel_tui.clusters.local_networks import API_PORT, LOOPBACK, LocalCluster
+from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.names_and_ports import p2p_range
+
+#: containerd reads the address of each registry from a folder below this one
+REGISTRY_FOLDER = "/etc/containerd/certs.d"
+#: ports of the p2p range that are published for nodes that are added later; docker runs a process for each
+_SPARE_PORTS = 41
+
+_CLUSTER_ZONE = """\
+.:53 {
+    errors
+    health
+    ready
+    kubernetes cluster.local in-addr.arpa ip6.arpa {
+        pods insecure
+        fallthrough in-addr.arpa ip6.arpa
+    }
+    forward . /etc/resolv.conf
+    loop
+}
+"""
+_DOMAIN_ZONE = """\
+%s:53 {
+    template IN A {
+        answer "{{ .Name }} 30 IN A %s"
+    }
+    template ANY ANY {
+        rcode NOERROR
+    }
+}
+"""
+
+
+def list_node_ports(network: Network, plan: Plan, cluster: str) -> list[int]:
+    """Return the ports of a node that this machine needs. A container cannot publish more ports later."""
+    ports = {endpoint.port for endpoint in plan.endpoints if endpoint.cluster == cluster and endpoint.exposed}
+    p2p_ports = p2p_range(network)
+    if not ports.isdisjoint(p2p_ports):
+        ports.update(p2p_ports[:_SPARE_PORTS])
+    return sorted(ports | {80, 443, API_PORT})
+
+
+def build_kind_config(cluster: LocalCluster) -> dict[str, Any]:
+    """Return the configuration for `kind create cluster`."""
+    mappings = [
+        {"containerPort": port, "hostPort": published_port, "listenAddress": LOOPBACK}
+        for port, published_port in cluster.ports.items()
+        if port != API_PORT
+    ]
+    return {
+        "kind": "Cluster",
+        "apiVersion": "kind.x-k8s.io/v1alpha4",
+        # with the host's search domains, pods would ask the host's resolver before they find a name of the ledger
+        "networking": {"apiServerAddress": LOOPBACK, "apiServerPort": cluster.ports[API_PORT], "dnsSearch": []},
+        "nodes": [{"role": "control-plane", "extraPortMappings": mappings}],
+        "containerdConfigPatches": [
+            f'[plugins."io.containerd.grpc.v1.cri".registry]\nconfig_path = "{REGISTRY_FOLDER}"'
+        ],
+    }
+
+
+def render_corefile(domains: Mapping[str, str]) -> str:
+    """Return CoreDNS's configuration, with the address of all names in each domain."""
+    return _CLUSTER_ZONE + "".join(_DOMAIN_ZONE % entry for entry in sorted(domains.items()))
+
+
+def merge_kubeconfigs(documents: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+    """Return one kubeconfig. `documents` are those of kind, by the name that their context gets."""
+    return {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "clusters": [{**document["clusters"][0], "name": name} for name, document in documents.items()],
+        "users": [{**document["users"][0], "name": name} for name, document in documents.items()],
+        "contexts": [{"name": name, "context": {"cluster": name, "user": name}} for name in documents],
+    }

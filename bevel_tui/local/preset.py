@@ -1,0 +1,68 @@
+"""A preset as it is deployed to local clusters.
+
+A preset may be that of production. So everything that leads to other machines is replaced: contexts, domains, DNS servers, and what
+only the provider of a cluster has.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, name_context, read_local_network
+from bevel_tui.kube import contexts
+from bevel_tui.network.defaults import resolve_defaults, with_small_size
+from bevel_tui.network.model import Cluster, Network
+from bevel_tui.plan.pod_settings import has_restricted_pods
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.network import Dns
+
+
+def name_domain(cluster: str) -> str:
+    """Return the domain of a local cluster. Public DNS cannot have it."""
+    return f"{cluster}.example.test"
+
+
+def use_local_clusters(network: Network) -> Network:
+    """Return the network in its local clusters, which need not exist. Raises BevelError(USAGE)."""
+    if network.vault is not None:
+        raise BevelError(
+            Code.USAGE,
+            "Local clusters cannot use Vault: their keys would replace those of another network of this name.",
+            remedy="Remove `vault` from a copy of the preset, and deploy that.",
+        )
+    clusters = tuple(
+        Cluster(
+            name=cluster.name,
+            context=name_context(network.name, cluster.name),
+            kubeconfig=str(locate_kubeconfig(network.name)),
+            domain=cluster.domain and name_domain(cluster.name),
+            provider="kind",
+            pods=cluster.pods,
+        )
+        for cluster in network.clusters
+    )
+    exposure = network.exposure.model_copy(update={"source_ranges": ()})
+    network = network.model_copy(update={"clusters": clusters, "dns": Dns(), "exposure": exposure})
+    if network.pods.size is None and has_restricted_pods(resolve_defaults(network)):
+        return with_small_size(network, [cluster.name for cluster in clusters])
+    return network
+
+
+def is_local(network: Network) -> bool:
+    """Whether all contexts of the network are those of its own local clusters."""
+    return all(cluster.context == name_context(network.name, cluster.name) for cluster in network.clusters)
+
+
+def find_local_network(network: Network) -> LocalNetwork | None:
+    """Return the description of the network's clusters, if they are local and were created. Raises BevelError(LOCAL)."""
+    return read_local_network(network.name) if is_local(network) else None
+
+
+def has_other_clusters(network: Network, kubeconfig: str | None) -> bool:
+    """Whether a context of the preset exists and is not local. A kubeconfig that cannot be read may have one."""
+    try:
+        return not is_local(network) and any(
+            context.name == cluster.context
+            for cluster in network.clusters
+            for context in contexts.read(cluster.kubeconfig or kubeconfig).contexts
+        )
+    except BevelError:
+        return True
