@@ -5,6 +5,7 @@ These files are not needed to continue with a network, because its state is stor
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 from pathlib import Path
 
@@ -13,6 +14,7 @@ _APP = "bevel-tui"
 JOURNAL = "events.jsonl"
 #: the contexts of a local network, in its folder
 LOCAL_KUBECONFIG = "kubeconfig"
+_LOCAL_CONTEXT = re.compile(r"local\.([a-z0-9][-a-z0-9]*)\.[-a-z0-9]+")
 
 
 def settings_file() -> Path:
@@ -51,6 +53,13 @@ def sandboxes() -> Path:
 def local_networks() -> Path:
     """A folder for each network with clusters on this machine."""
     return state() / "local"
+
+
+def find_local_kubeconfig(context: str) -> Path | None:
+    """The kubeconfig with a context ``local.NETWORK.CLUSTER``. None for any other context."""
+    match = _LOCAL_CONTEXT.fullmatch(context)
+    path = local_networks() / match[1] / LOCAL_KUBECONFIG if match else None
+    return path if path is not None and path.is_file() else None
 
 
 def cache() -> Path:

@@ -119,7 +119,7 @@ def contract_deploy(**given: Any) -> None:
     The arguments go to the constructor or the first call. A chaincode is added to the preset, and the preset is deployed. If the
     contract is unchanged, the command changes nothing.
     """
-    from bevel_tui.local.preset import find_local_network
+    from bevel_tui.clusters.local_networks import find_local_network
     from bevel_tui.records.contracts import ContractSource
 
     fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy")}

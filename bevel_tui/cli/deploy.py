@@ -88,8 +88,8 @@ def deploy(preset: str, **options: object) -> int:
 
 
 async def _run_deployment(preset: str, options: Deployment) -> int:
+    from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.local.preset import is_local
     from bevel_tui.output import short_summary
     from bevel_tui.output.choose_renderer import results
     from bevel_tui.views.next_steps import after, lines

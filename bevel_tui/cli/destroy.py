@@ -74,10 +74,12 @@ def destroy(
     color: str,
 ) -> int:
     """Ask, remove the network, show the result. Raises BevelError for errors before the run starts."""
+    from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.clusters.options import RunOptions
 
     network = options.load_network(preset, own, decide=False)
-    effect_on_data = "its ledger data, keys and namespaces WILL BE DELETED" if purge_data else "ledger data stays"
+    places = "local clusters" if is_local(network) else "namespaces"
+    effect_on_data = f"its ledger data, keys and {places} WILL BE DELETED" if purge_data else "ledger data stays"
     confirm(f"Remove network {network.name} from {describe_contexts(network)} ({effect_on_data})?", yes=yes)
     run_options = RunOptions(
         kubeconfig=kubeconfig,

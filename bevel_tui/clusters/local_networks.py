@@ -15,6 +15,7 @@ from pydantic import BaseModel, ValidationError
 
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.network import Network
 
 EngineName = Literal["docker", "podman"]
 
@@ -22,7 +23,6 @@ LOOPBACK = "127.0.0.1"
 API_PORT = 6443
 _FILE = "clusters.json"
 _NAME = "[a-z0-9][-a-z0-9]*"
-_CONTEXT = re.compile(rf"local\.({_NAME})\.{_NAME}")
 
 
 class LocalCluster(BaseModel):
@@ -125,8 +125,18 @@ def list_local_networks() -> list[LocalNetwork]:
 
 def find_by_context(context: str) -> LocalNetwork | None:
     """Return the description that has this context; None for any other cluster. Raises BevelError(LOCAL)."""
-    match = _CONTEXT.fullmatch(context)
-    return read_local_network(match[1]) if match else None
+    kubeconfig = locations.find_local_kubeconfig(context)
+    return read_local_network(kubeconfig.parent.name) if kubeconfig else None
+
+
+def is_local(network: Network) -> bool:
+    """Whether all contexts of the network are those of its own local clusters."""
+    return all(cluster.context == name_context(network.name, cluster.name) for cluster in network.clusters)
+
+
+def find_local_network(network: Network) -> LocalNetwork | None:
+    """Return the description of the network's clusters, if they are local and were created. Raises BevelError(LOCAL)."""
+    return read_local_network(network.name) if is_local(network) else None
 
 
 def save(local: LocalNetwork) -> None:

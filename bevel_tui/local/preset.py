@@ -6,7 +6,7 @@ only the provider of a cluster has.
 
 from __future__ import annotations
 
-from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, name_context, read_local_network
+from bevel_tui.clusters.local_networks import is_local, locate_kubeconfig, name_context
 from bevel_tui.kube import contexts
 from bevel_tui.network.defaults import resolve_defaults, with_small_size
 from bevel_tui.network.model import Cluster, Network
@@ -44,16 +44,6 @@ def use_local_clusters(network: Network) -> Network:
     if network.pods.size is None and has_restricted_pods(resolve_defaults(network)):
         return with_small_size(network, [cluster.name for cluster in clusters])
     return network
-
-
-def is_local(network: Network) -> bool:
-    """Whether all contexts of the network are those of its own local clusters."""
-    return all(cluster.context == name_context(network.name, cluster.name) for cluster in network.clusters)
-
-
-def find_local_network(network: Network) -> LocalNetwork | None:
-    """Return the description of the network's clusters, if they are local and were created. Raises BevelError(LOCAL)."""
-    return read_local_network(network.name) if is_local(network) else None
 
 
 def has_other_clusters(network: Network, kubeconfig: str | None) -> bool:

@@ -9,6 +9,8 @@ import re
 from functools import cache
 from pathlib import Path
 
+from bevel_tui.locations import find_local_kubeconfig
+
 #: characters that need no quotes in POSIX shells and PowerShell
 _WORD = re.compile(r"[A-Za-z0-9_./:=+%-][A-Za-z0-9_./:=+%@-]*")
 #: characters that some shells interpret inside double quotes
@@ -60,13 +62,18 @@ def helm(context: str | None, namespace: str | None = None, *, kubeconfig: str |
 
 
 def _start_command(tool: str, flag: str, context: str | None, namespace: str | None, kubeconfig: str | None) -> str:
-    options = (("--kubeconfig", kubeconfig), (flag, context), ("-n", namespace))
+    options = (("--kubeconfig", kubeconfig or find_local_kubeconfig(context or "")), (flag, context), ("-n", namespace))
     return " ".join([tool, *(f"{name} {quoted(value)}" for name, value in options if value)])
 
 
 def in_context(text: str, context: str) -> str:
-    """Replace the placeholder ``--context CONTEXT`` in the commands of `text` with this context."""
-    return _PLACE_HOLDER.sub(lambda found: f"{found[1]} {quoted(context)}", text)
+    """Replace the placeholder ``--context CONTEXT`` in the commands of `text` with this context.
+
+    kubectl and Helm do not find the kubeconfig of a local cluster by themselves, so it is named.
+    """
+    local_kubeconfig = find_local_kubeconfig(context)
+    option = f"--kubeconfig {quoted(local_kubeconfig)} " if local_kubeconfig else ""
+    return _PLACE_HOLDER.sub(lambda found: f"{option}{found[1]} {quoted(context)}", text)
 
 
 def use_kubeconfig(text: str, kubeconfig: str | None) -> str:

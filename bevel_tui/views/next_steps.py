@@ -40,8 +40,7 @@ def after(
     `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run. With the
     `network`, commands name it in the place of its file, if that name is enough to find it.
     """
-    from bevel_tui.clusters.local_networks import locate_kubeconfig
-    from bevel_tui.local.preset import find_local_network
+    from bevel_tui.clusters.local_networks import find_local_network, locate_kubeconfig
 
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the remedy says what to do

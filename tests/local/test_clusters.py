@@ -29,6 +29,7 @@ from bevel_tui.local.containers import start_clusters
 from bevel_tui.local.engine import find_engine
 from bevel_tui.local.preset import use_local_clusters
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.shell import in_context, kubectl, quoted
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 
@@ -94,6 +95,9 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
     assert not (Path.home() / ".kube").exists()
     assert locate_kubeconfig(NAME).stat().st_mode & 0o077 == 0
     assert [context.name for context in contexts.read().contexts] == [cluster.context for cluster in network.clusters]
+    command = f"kubectl --kubeconfig {quoted(locate_kubeconfig(NAME))} --context local.{NAME}.east"
+    assert kubectl(f"local.{NAME}.east") == in_context("kubectl --context CONTEXT", f"local.{NAME}.east") == command
+    assert kubectl("local.other.east") == "kubectl --context local.other.east"
     registry = containers[local.registry_container]
     assert registry["published"] == f"127.0.0.1:{local.registry_port}:5000"
 
@@ -171,6 +175,9 @@ async def test_the_purge_of_stopped_clusters_leaves_only_the_users_own(machine: 
 
     stopped = await asyncio.to_thread(bevel, "check", "trade")
     assert (stopped.returncode, "bevel-tui deploy trade --local" in stopped.stdout + stopped.stderr) == (3, True)
+    # what describes the file is not about the local clusters
+    plan = await asyncio.to_thread(bevel, "plan", str(preset), "-o", "json")
+    assert (json.loads(plan.stdout)["id"], plan.stderr) == (api.plan(api.load(str(preset))).id, "")
     # the preset's own context exists, so its file does not mean the local clusters
     production = yaml.safe_load(path.read_text())
     production["contexts"][0]["name"] = "bevel-east"

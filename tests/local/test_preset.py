@@ -7,11 +7,12 @@ from datetime import UTC, datetime
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.local_networks import is_local
 from bevel_tui.local.configuration import list_node_ports
 from bevel_tui.local.engine import Engine
 from bevel_tui.local.inside import is_awaited
 from bevel_tui.local.preconditions import require_room
-from bevel_tui.local.preset import is_local, use_local_clusters
+from bevel_tui.local.preset import use_local_clusters
 from bevel_tui.network import load, shipped
 from bevel_tui.network.save import dump
 from bevel_tui.records.errors import BevelError, Code

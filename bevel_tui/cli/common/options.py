@@ -293,18 +293,23 @@ def _find_local_copy(name: str) -> str | None:
 
 def _choose_clusters(network: Network, *, local: bool) -> Network:
     """The network in its local clusters, if the command means those. Raises BevelError."""
-    if not (local or _may_use_local(network.name)):
-        return network
-    from bevel_tui.local.preset import has_other_clusters, is_local, use_local_clusters
+    from bevel_tui.clusters.local_networks import is_local
 
     ctx = click.get_current_context()
+    describes_preset = ctx.info_name in ("export", "images") or (
+        ctx.info_name == "plan" and not (ctx.params["diff"] or ctx.params["exit_code"])
+    )
+    if not (local or is_local(network) or (not describes_preset and _may_use_local(network.name))):
+        return network
+    from bevel_tui.local.preset import has_other_clusters, use_local_clusters
+
     if has_other_clusters(network, ctx.params.get("kubeconfig")):
         if not local:
             return network
         # the commands that are proposed afterwards must not lead to the preset's own clusters
         clusters = use_local_clusters(network).clusters
         ctx.meta[_CONTEXTS] = tuple(f"{cluster.name}={cluster.context}" for cluster in clusters)
-    elif not (local or is_local(network)) and "yes" in ctx.params:  # the command changes clusters
+    elif not (local or is_local(network)):
         _write_note(f"The preset's contexts do not exist, so this command uses the local clusters of {network.name}.")
     return use_local_clusters(network)
 
@@ -341,7 +346,7 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     are read. Commands that plan or deploy do it themselves. Raises BevelError.
     """
     from bevel_tui import api
-    from bevel_tui.clusters.local_networks import find_by_context
+    from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in, seen_by
     from bevel_tui.network.recorded_domains import has_example_domains
@@ -351,7 +356,7 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     deployed = get_found_network()
     if deployed is not None:
         network = seen_by(deployed.network, (*own, *organizations_in(deployed.network, named_namespaces())))
-        if find_by_context(network.clusters[0].context):
+        if is_local(network):
             network = _choose_clusters(network, local=False)
     else:
         source = preset if preset in shipped.names() else _find_local_copy(preset) or preset

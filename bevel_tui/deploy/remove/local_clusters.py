@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig
+from bevel_tui.clusters.local_networks import LocalNetwork, find_local_network, locate_kubeconfig
 from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.local.containers import delete_clusters
-from bevel_tui.local.preset import find_local_network
 from bevel_tui.records.events import Notice
 
 
