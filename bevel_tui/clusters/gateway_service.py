@@ -1,10 +1,14 @@
-"""The Service of a gateway. A team that owns only its namespaces cannot read it, and states its address in the preset."""
+"""The Service of a gateway. A team that owns only its namespaces cannot read it, and states its address in the preset.
+
+A stated address and a Gateway are both read in the form of a Service, so that their readers need no cases.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from bevel_tui.records.objects import get_spec, get_status
 from bevel_tui.records.steps import AddressStep, ObjectRef
 
 
@@ -15,8 +19,24 @@ async def read_gateway_service(
 
     For a stated address, the result has this address and the planned ports. The checks find out whether they are open.
     """
-    if step.address is None:
-        return await get(step.service)
+    service = convert_to_service(await get(step.service)) if step.address is None else _describe_stated(step)
+    if service is not None and step.names_service is not None and (names := await get(step.names_service)):
+        return {**service, "metadata": names["metadata"]}
+    return service
+
+
+def convert_to_service(gateway: dict[str, Any] | None) -> dict[str, Any] | None:
+    """Return a Service as it is, and a Gateway as a Service with its addresses and the ports of its listeners."""
+    if gateway is None or gateway.get("kind") != "Gateway":
+        return gateway
+    addresses = [entry["value"] for entry in get_status(gateway).get("addresses") or ()]
+    return {
+        "metadata": gateway["metadata"],
+        "spec": {"externalIPs": addresses, "ports": get_spec(gateway)["listeners"]},
+    }
+
+
+def _describe_stated(step: AddressStep) -> dict[str, Any]:
     return {
         "metadata": {"name": step.service.name, "namespace": step.service.namespace},
         "spec": {"externalIPs": [step.address], "ports": [{"port": port} for port in step.ports]},

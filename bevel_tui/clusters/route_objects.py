@@ -7,9 +7,11 @@ import base64
 import time
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
-from bevel_tui.reachability.routes.objects import BACKENDS, KINDS, Edge, GatewayKind, secret_of
+from bevel_tui.reachability.routes.objects import BACKENDS, Edge, secret_of
+from bevel_tui.records.gateways import AMBASSADOR_API, GATEWAYS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import AddressStep, CheckStep, ObjectRef
 
@@ -23,29 +25,35 @@ class Routes:
 
     def __init__(self, access: Access, network: Network, step: CheckStep, gateway: AddressStep) -> None:
         self._access = access
-        kind = network.gateway.type
-        self._kind: GatewayKind | None = kind if kind in ("haproxy", "ambassador") else None
-        existing = network.cluster(step.cluster).existing_gateway
-        self._class = (existing.ingress_class if existing is not None else None) or "haproxy"
+        self._type = network.gateway.type
+        facts = GATEWAYS[self._type]
+        self._kinds = [(version, kind) for kind, version in facts.route_kinds.items()]
+        if AMBASSADOR_API in facts.route_kinds.values():
+            self._kinds.append((AMBASSADOR_API, "Host"))
+        self._name = (
+            load_route_writer(self._type).name_gateway(network.cluster(step.cluster)) if facts.protocols else ""
+        )
         namespaces = {e.service.partition(".")[2].partition(":")[0] for e in step.endpoints if e.exposed}
-        self._namespaces = sorted(namespaces | {str(gateway.service.namespace)})
+        if gateway.service.kind == "Service":  # few users may list the routes beside a Gateway
+            namespaces.add(str(gateway.service.namespace))
+        self._namespaces = sorted(namespaces)
         self._reading = asyncio.Lock()
         self._known: tuple[float, Edge | None] | None = None
 
     async def read(self) -> Edge | None:
         """The current objects, cached for a moment. Kinds that cannot be read are left out. Raises ApiError."""
-        if self._kind is None:
+        if not self._kinds:
             return None
         async with self._reading:
             if self._known is None or time.monotonic() - self._known[0] > _FRESH:
-                self._known = (time.monotonic(), await self._read_objects(self._kind))
+                self._known = (time.monotonic(), await self._read_objects())
             return self._known[1]
 
-    async def _read_objects(self, gateway: GatewayKind) -> Edge | None:
-        kinds = (*KINDS[gateway], *BACKENDS)
+    async def _read_objects(self) -> Edge | None:
+        kinds = (*self._kinds, *BACKENDS)
         object_lists = await asyncio.gather(*(self._list_objects(version, kind) for version, kind in kinds))
         objects = {kind: items for (_, kind), items in zip(kinds, object_lists, strict=True) if items is not None}
-        if not any(kind in objects for _, kind in KINDS[gateway]):
+        if not any(kind in objects for _, kind in self._kinds):
             return None
         secret_places = {
             secret_place for host in objects.get("Host", ()) if (secret_place := secret_of(host)) is not None
@@ -58,7 +66,7 @@ class Routes:
             for secret_place, (is_readable, pem) in zip(secret_places, certificate_results, strict=True)
             if is_readable
         }
-        return Edge(gateway, objects, certificates, self._class)
+        return Edge(self._type, objects, certificates, self._name)
 
     async def _list_objects(self, api_version: str, kind: str) -> tuple[Object, ...] | None:
         """All objects of a kind in the namespaces. None if they cannot be read, empty if the cluster does not have

@@ -56,7 +56,7 @@ def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision])
             permissions[gateway.cluster].update(_permissions_on(gateway.service, _WATCH))
         names = [s for s in steps if isinstance(s, DnsStep) and s.address_step == gateway.id]
         if any(s.mode == "external-dns" and s.id in decisions and decisions[s.id].changes for s in names):
-            permissions[gateway.cluster].update(_permissions_on(gateway.service, ("get", "update")))
+            permissions[gateway.cluster].update(_permissions_on(gateway.annotated_service, ("get", "update")))
     for cluster, rights in permissions.items():
         permissions[cluster] = (
             rights

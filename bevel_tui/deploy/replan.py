@@ -14,7 +14,7 @@ from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.other_networks import Planner, find_other_networks
 from bevel_tui.clusters.state.shared_gateways import join_shared_releases, refuse_shared_domains, refuse_taken_ports
-from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
+from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps, list_added_steps
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.losses import lost_organization_keys, network_state
 from bevel_tui.deploy.losses.forget_clusters import exclude_clusters, open_former_clusters, refuse_forgotten_clusters
@@ -146,11 +146,10 @@ async def _plan_existing_network(run: Run, planner: Planner, former_state: Past)
     if not begins_new_ledger:
         rebuilt_names = moved_names | {loss.organization for loss in replaced_organizations if not loss.is_in_vault}
     replaced_nodes = {step for loss in accepted_losses for step in loss.steps}
-    former_ids = {step.id for step in former_plan.steps}
     tried_steps = [
         step
-        for step in recorded_plan.steps
-        if step.id not in former_ids and set(acting_in(step)) <= run.clusters.keys()
+        for step in list_added_steps(former_plan.steps, recorded_plan.steps)
+        if set(acting_in(step)) <= run.clusters.keys()
     ]
     history.removals = find_removal_steps(
         (*former_plan.steps, *tried_steps), run.plan.steps, anew=rebuilt_names, nodes=replaced_nodes

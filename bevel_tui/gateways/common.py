@@ -125,6 +125,14 @@ def keep_installed_balancer(network: Network, step: Step) -> Step:
     return replace(step, earlier=tuple(replace(form, values=_without_key(form.values, AWS_INTERNAL)) for form in forms))
 
 
+def without_dns_names(step: ReleaseStep) -> ReleaseStep:
+    """Return a gateway's release whose Service does not announce the names to external-dns."""
+    values = step.values
+    for annotation in ANNOTATIONS:
+        values = _without_key(values, annotation)
+    return replace(step, values=values)
+
+
 def _without_key(tree: Any, unwanted: str) -> Any:
     if not isinstance(tree, Mapping):
         return tree
@@ -260,7 +268,7 @@ def existing_steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpo
     gateway = cluster.existing_gateway
     if gateway is None:
         return None
-    service = ObjectRef("v1", "Service", gateway.service, gateway.namespace)
+    service = ObjectRef("v1", "Service", str(gateway.service), gateway.namespace)
     return closing_steps(network, cluster, endpoints, service=service, existing=True)
 
 

@@ -1,6 +1,6 @@
-"""HAProxy Ingress gateway: it forwards TLS connections by server name and routes plain HTTP by host.
+"""HAProxy Ingress gateway: it forwards TLS connections by server name and TCP by port, and routes HTTP by host.
 
-Fabric uses this gateway, so that every component keeps its own certificate. Chart, release, namespace and values are
+Chart, release, namespace and values are
 those of Bevel's role ``setup/haproxy-ingress``, so that bevel-tui and Bevel set up a cluster in the same way. With the
 current defaults, the chart is a later one, whose controller does not run as root.
 """
@@ -36,11 +36,13 @@ from bevel_tui.gateways.manifest_builders import (
     load_balancer,
     rule,
 )
+from bevel_tui.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import (
     cluster_role_binding,
     config_map,
     container,
+    ingress,
     pod,
     role,
     role_binding,
@@ -49,6 +51,7 @@ from bevel_tui.platforms.common.manifest_builders import (
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
+from bevel_tui.records.routes import HAPROXY_PREFIX
 from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
 
 NAMESPACE, RELEASE = "ingress-controller", "haproxy"
@@ -79,24 +82,17 @@ def about(network: Network) -> About:
     """Describe HAProxy Ingress."""
     return About(
         title=f"HAProxy Ingress {_choose_chart(network).version}",
-        what="An ingress controller that forwards TLS connections by server name, without decrypting them.",
-        ports="443 (TLS passed through) and 80 (operations, plain HTTP)",
+        what="An ingress controller that routes HTTP by host, TLS by server name, and TCP by port.",
+        ports="443 (TLS), 80 (plain HTTP), and one port for each node that needs TCP",
         licence=HAPROXY.licence,
     )
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return namespace, release, address and DNS step of one cluster. Empty if the cluster exposes no endpoint.
-
-    Raises ValueError for a port other than 80 and 443, because HAProxy routes by name only (`network.rules` prevents
-    it).
-    """
+    """Return namespace, release, address and DNS step of one cluster. Empty if the cluster exposes no endpoint."""
     exposed = exposed_endpoints(endpoints)
     if not exposed:
         return ()
-    ports = ports_of(exposed)
-    if not set(ports) <= {80, 443}:
-        raise ValueError(f"haproxy routes by name on ports 80 and 443 only, not on {ports}")
     steps_of_existing = existing_steps(network, cluster, exposed)
     if steps_of_existing is not None:
         return steps_of_existing
@@ -154,6 +150,8 @@ _WITHOUT_ROOT = {
 
 def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, Any]:
     ports = ports_of(endpoints)
+    # only the Service lists them, so a new node does not restart the gateway
+    tcp_ports = [{"port": port, "targetPort": port} for port in ports if port not in (80, 443)]
     return {
         "fullnameOverride": NAME,
         "rbac": {"create": True, "security": {"enable": False}},
@@ -180,12 +178,39 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
                 "externalTrafficPolicy": "Local",
                 "httpPorts": [{"port": 80, "targetPort": "http"}] if 80 in ports else [],
                 "httpsPorts": [{"port": 443, "targetPort": "https"}] if 443 in ports else [],
+                **({"extraPorts": tcp_ports} if tcp_ports else {}),
                 "annotations": service_annotations(network, cluster, endpoints),
                 **build_source_ranges(network),
             },
             **placement(network),
         },
     }
+
+
+# ---------------------------------------------------------------- routes
+
+
+def name_gateway(cluster: Cluster) -> str:
+    """See `RouteWriter`."""
+    return (cluster.existing_gateway.ingress_class if cluster.existing_gateway else None) or "haproxy"
+
+
+def build_route(need: RouteNeed, gateway: str) -> list[Object]:
+    """See `RouteWriter`."""
+    rules = [(need.host, need.service, need.service_port)]
+    route = ingress(need.name, need.namespace, rules, passthrough=need.protocol == "tls", ingress_class=gateway)
+    spec, annotations = route["spec"], route["metadata"].setdefault("annotations", {})
+    annotations[f"{HAPROXY_PREFIX}timeout-server"] = REQUEST_TIMEOUT
+    paths = spec["rules"][0]["http"]["paths"]
+    if need.paths:
+        paths[:] = [{**paths[0], "path": path, "pathType": "Exact"} for path in need.paths]
+    if need.protocol == "tcp":  # a host would need a server name, which raw TCP lacks
+        annotations[f"{HAPROXY_PREFIX}tcp-service-port"] = str(need.port)
+        spec["defaultBackend"] = paths[0]["backend"]
+        del spec["rules"]
+    if need.certificate:
+        spec["tls"] = [{"hosts": [need.host], "secretName": need.certificate}]
+    return [route]
 
 
 # ---------------------------------------------------------------- manifests
@@ -200,6 +225,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     labels = {"app.kubernetes.io/name": NAME, "app.kubernetes.io/instance": step.release}
     ports = [(f"http-{p['port']}", p["port"], p["targetPort"]) for p in service["httpPorts"]]
     ports += [(f"https-{p['port']}", p["port"], p["targetPort"]) for p in service["httpsPorts"]]
+    ports += [(f"extra-port-{p['port']}", p["port"], p["targetPort"]) for p in service.get("extraPorts", ())]
     objects: list[MutableObject] = [
         service_account(NAME, namespace),
         config_map(NAME, namespace, {"healthz-port": "10253", "stats-port": "1936", **controller.get("config", {})}),

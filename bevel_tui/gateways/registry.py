@@ -10,6 +10,7 @@ from importlib import import_module
 from typing import Protocol, cast
 
 from bevel_tui.gateways.common import About
+from bevel_tui.gateways.route_needs import RouteNeed
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
@@ -18,6 +19,7 @@ from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 MODULES = {
     "haproxy": "bevel_tui.gateways.haproxy",
     "ambassador": "bevel_tui.gateways.ambassador",
+    "gateway-api": "bevel_tui.gateways.gateway_api",
     "none": "bevel_tui.gateways.none",
 }
 
@@ -52,6 +54,23 @@ class GatewayModule(Protocol):
         belong to the gateway.
         """
         ...
+
+
+class RouteWriter(Protocol):
+    """What the module of a gateway with `GatewayFacts.protocols` has in addition."""
+
+    def name_gateway(self, cluster: Cluster) -> str:
+        """Return the name by which routes choose the cluster's gateway (`Route.gateway`)."""
+        ...
+
+    def build_route(self, need: RouteNeed, gateway: str) -> list[Object]:
+        """Return the objects that lead one endpoint through the gateway with this name."""
+        ...
+
+
+def load_route_writer(name: str) -> RouteWriter:
+    """Return the module of a gateway that writes routes."""
+    return cast("RouteWriter", import_module(MODULES[name]))
 
 
 def gateway(name: str) -> GatewayModule:

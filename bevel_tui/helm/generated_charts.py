@@ -14,6 +14,7 @@ from typing import Any, Literal
 
 from bevel_tui.helm.source_chart import SourceChart
 from bevel_tui.records.chart_files import Tree, digest, dump_yaml
+from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.objects import Object, get_spec
 from bevel_tui.records.pod_behaviour import ChartFile
 
@@ -51,6 +52,8 @@ def chart_of(name: str, version: str, manifests: Sequence[Object], *, origin: Or
             text = template(manifest)
             if origin == "own" and str(manifest["apiVersion"]).partition("/")[0] in OPTIONAL_GROUPS:
                 text = _render_if_served(manifest, text)
+            if manifest["apiVersion"] == GATEWAY_API:
+                text = text.replace(GATEWAY_API, _choose_served_version(manifest["kind"]), 1)
             tree[f"templates/{path}"] = (text + "\n").encode()
     source = {"stand-in": "stand-in", "own": "own", "manifests": "manifests"}[origin]
     return SourceChart(name, version, tree, source, digest(tree), is_placeholder=origin == "stand-in")
@@ -72,6 +75,14 @@ def _render_if_served(manifest: Object, text: str) -> str:
     """Return a template that renders `text` only in clusters whose API server has the object's kind."""
     kind = f"{manifest['apiVersion']}/{manifest['kind']}"
     return f'{{{{- if .Capabilities.APIVersions.Has "{kind}" }}}}\n{text}\n{{{{- end }}}}'
+
+
+def _choose_served_version(kind: str) -> str:
+    """Return a template for the API version in which the cluster serves a kind of the Gateway API."""
+    choices = "".join(
+        f'if .Capabilities.APIVersions.Has "{name}/{kind}" }}}}{name}{{{{ else ' for name in GATEWAY_API_VERSIONS
+    )
+    return "{{ " + choices + "}}" + GATEWAY_API + "{{ end }}"
 
 
 def _template_literal(text: str) -> str:

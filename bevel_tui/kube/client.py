@@ -21,6 +21,7 @@ from bevel_tui.kube.exec_streams import ExecStream
 from bevel_tui.kube.kinds import Resource, known_resource, url_prefix
 from bevel_tui.kube.transport import ApiError, Transport, read_refusal
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.steps import ObjectRef
 
@@ -361,9 +362,10 @@ class KubeClient(Transport):
 
     async def path(self, ref: ObjectRef, *, named: bool = True) -> str:
         """Return the URL path of an object, or of its collection."""
-        resource = known_resource(ref.api_version, ref.kind) or await self._discover(ref.api_version, ref.kind)
+        version = await self._find_served_version(ref.kind) if ref.api_version == GATEWAY_API else ref.api_version
+        resource = known_resource(version, ref.kind) or await self._discover(version, ref.kind)
         namespace_path = f"/namespaces/{ref.namespace}" if resource.namespaced and ref.namespace else ""
-        return f"{url_prefix(ref.api_version)}{namespace_path}/{resource.plural}" + (f"/{ref.name}" if named else "")
+        return f"{url_prefix(version)}{namespace_path}/{resource.plural}" + (f"/{ref.name}" if named else "")
 
     async def _list(
         self,
@@ -397,6 +399,19 @@ class KubeClient(Transport):
             if not more:
                 return items, answer["metadata"]["resourceVersion"]
             query["continue"] = more
+
+    async def _find_served_version(self, kind: str) -> str:
+        """Return the API version of a kind of the Gateway API. Raises ApiError (404) if the cluster lacks it."""
+        for version in sorted(GATEWAY_API_VERSIONS, key=lambda version: (version, kind) not in self._discovered):
+            try:
+                await self._discover(version, kind)
+            except ApiError as error:
+                # every cluster with the Gateway API has the Gateway in the first version
+                if error.status != 404 or (GATEWAY_API, "Gateway") not in self._discovered:
+                    raise
+            else:
+                return version
+        raise ApiError(404, "NotFound", f"the server does not support the kind {kind}")
 
     async def _discover(self, api_version: str, kind: str) -> Resource:
         key = (api_version, kind)

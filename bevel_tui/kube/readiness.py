@@ -11,7 +11,9 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
+from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.routes import describe_refusal
 from bevel_tui.records.steps import Produced
 
 State = Literal["pending", "progressing", "ready", "failed", "gone"]
@@ -203,6 +205,11 @@ def _judge_pod(obj: Object) -> Readiness:
     return Readiness("progressing", str(phase or "Pending").lower())
 
 
+def _judge_route(obj: Object) -> Readiness:
+    refusal = describe_refusal(obj)
+    return Readiness("progressing", f"not accepted by its Gateway: {refusal}") if refusal else READY
+
+
 _RULES: dict[str, Callable[[Object], Readiness]] = {
     "Deployment": _judge_deployment,
     "StatefulSet": _judge_stateful_set,
@@ -212,6 +219,7 @@ _RULES: dict[str, Callable[[Object], Readiness]] = {
     "Service": _judge_service,
     "CustomResourceDefinition": _judge_definition,
     "Pod": _judge_pod,
+    **dict.fromkeys(GATEWAY_API_ROUTES, _judge_route),
 }
 
 #: apiVersion under which each understood kind is watched
@@ -229,4 +237,5 @@ API_VERSION: dict[str, str] = {
     "ConfigMap": "v1",
     "ResourceQuota": "v1",
     "StorageClass": "storage.k8s.io/v1",
+    **dict.fromkeys(("Gateway", *GATEWAY_API_ROUTES), GATEWAY_API),
 }

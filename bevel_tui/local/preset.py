@@ -41,6 +41,8 @@ def use_local_clusters(network: Network) -> Network:
     )
     exposure = network.exposure.model_copy(update={"source_ranges": ()})
     network = network.model_copy(update={"clusters": clusters, "dns": Dns(), "exposure": exposure})
+    if network.gateway.type == "gateway-api":  # a new cluster has no Gateway
+        network = network.model_copy(update={"gateway": network.gateway.model_copy(update={"type": "haproxy"})})
     if network.pods.size is None and has_restricted_pods(resolve_defaults(network)):
         return with_small_size(network, [cluster.name for cluster in clusters])
     return network

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.gateway_moves import is_gateway_move, list_gateway_effects
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
@@ -83,6 +84,7 @@ def list_effects(past: Past, wanted: Network) -> tuple[Effect, ...]:
         *_find_moves(past, wanted),
         *(rules.list_effects(past, wanted) if rules else ()),
         *list_access_effects(past, wanted),
+        *list_gateway_effects(past, wanted),
     )
 
 
@@ -162,7 +164,8 @@ def _compare_places(
             _domain_or_none(old_network, old_organization),
             _domain_or_none(new_network, new_organization),
         )
-        yield "gateway.type", old_network.gateway.type, new_network.gateway.type
+        if not is_gateway_move(old_network, new_network):
+            yield "gateway.type", old_network.gateway.type, new_network.gateway.type
 
 
 def _domain_or_none(network: Network, organization: Organization) -> str:

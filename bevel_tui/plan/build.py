@@ -21,6 +21,7 @@ from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.ownership import assign_operators, describe_bundles
 from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
+from bevel_tui.plan.route_chart import replace_chart_routes
 from bevel_tui.plan.stated_variables import add_stated_variables
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
@@ -77,6 +78,8 @@ def build(network: Network, past: Past | None = None) -> Plan:
         declared += external_dns.steps(network, cluster, by_cluster[cluster.name])
     declared = apply_pod_settings(with_leaving, [*declared, *plan_policies(network, declared)])
     declared = [keep_installed_balancer(network, step) for step in declared]
+    is_moved = past is not None and past.founding.gateway.type != network.gateway.type
+    declared = replace_chart_routes(network, declared, is_moved=is_moved)
     declared = without_empty_barriers(network, add_stated_variables(with_leaving, declared))
     declared = order_lanes(declared)
     declared = add_waits(declared, record.find_early_rule)

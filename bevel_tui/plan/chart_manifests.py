@@ -11,8 +11,9 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING
 
 from bevel_tui.gateways import registry
-from bevel_tui.plan import policy_chart
+from bevel_tui.plan import policy_chart, route_chart
 from bevel_tui.platforms.common import container_changes
+from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES, is_chart_route
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, change_manifest
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING
@@ -37,7 +38,11 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """
     if step.chart == policy_chart.NAME:
         return policy_chart.manifests(step)
+    if step.chart == route_chart.NAME:
+        return route_chart.manifests(step)
     rendered = _find_module(step.chart, step.origin).manifests(step)
+    if NO_CHART_ROUTES in step.patches:
+        rendered = tuple(each for each in rendered if not is_chart_route(each["apiVersion"], each["kind"]))
     if container_changes.CONTAINER_CHANGES in step.patches:
         rendered = tuple(container_changes.change_manifest(manifest, step.values) for manifest in rendered)
     if POD_POLICY in step.patches:
@@ -77,7 +82,7 @@ def _find_module(chart: str, origin: ChartOrigin) -> Charts | GatewayModule:
 @cache
 def behaviours() -> Mapping[str, ChartBehaviour]:
     """Return the pod behaviour of every chart that this version can install, by bare chart name."""
-    table = dict(policy_chart.behaviours)
+    table = {**policy_chart.behaviours, **route_chart.behaviours}
     for module in _ledger_charts():
         table.update(module.behaviours)
     for name in registry.MODULES:

@@ -47,6 +47,8 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
     roles = find_roles(network)
     voter_ids = {step_id for step_id, role in roles.items() if role == voter_role}
     gateways = {step.cluster: str(step.service.namespace) for step in steps if isinstance(step, AddressStep)}
+    if platform(network.platform.type).has_own_routes(network.gateway.type):
+        gateways = {}  # its rule comes and goes with its routes
     releases: dict[str | None, list[ReleaseStep]] = {}
     for step in steps:
         if isinstance(step, ReleaseStep):
@@ -128,8 +130,7 @@ def _list_ingress_rules(
     ports = _list_ports({_read_port(endpoint) for endpoint in endpoints})
     # nodes discover each other at the same port
     ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
-    stated_clients = network.cluster(organization.cluster).pods.client_namespaces
-    clients = network.pods.client_namespaces if stated_clients is None else stated_clients
+    clients = _find_clients(network, organization.cluster)
     if ports and clients is None and not any(endpoint.exposed for endpoint in endpoints):
         yield {"from": [{"namespaceSelector": {}}], "ports": ports}
     elif ports:
@@ -140,6 +141,32 @@ def _list_ingress_rules(
         if step.release == monitoring_chart.RELEASE:  # the preset does not say where Prometheus runs
             metrics_ports = {target["port"] for target in step.values["targets"]}
             yield {"from": [{"namespaceSelector": {}}], "ports": _list_ports(metrics_ports)}
+
+
+def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequence[Endpoint]) -> Object:
+    """Admit a gateway to the ports that it publishes.
+
+    A Gateway does not tell where its proxies run. Unless the preset lists the clients, these ports accept every source.
+    """
+    ports = _list_ports({_read_port(endpoint) for endpoint in endpoints})
+    if gateway.service.kind == "Gateway" and _find_clients(network, gateway.cluster) is None:
+        return {"ports": ports}
+    return {"from": [_select_namespaces([str(gateway.service.namespace)])], "ports": ports}
+
+
+def build_network_policy(metadata: Object, rules: Sequence[Object]) -> Object:
+    """Return a policy with these rules for the connections to nodes."""
+    spec = {
+        "podSelector": {"matchExpressions": [{"key": NODE_ROLE, "operator": "Exists"}]},
+        "policyTypes": ["Ingress"],
+        "ingress": rules,
+    }
+    return {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec}
+
+
+def _find_clients(network: Network, cluster: str) -> Sequence[str] | None:
+    stated_clients = network.cluster(cluster).pods.client_namespaces
+    return network.pods.client_namespaces if stated_clients is None else stated_clients
 
 
 def _read_port(endpoint: Endpoint) -> int:
@@ -160,14 +187,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     metadata = manifest_builders.meta(NAME, str(step.namespace), {"app.kubernetes.io/name": NAME})
     objects: list[Object] = []
     if "ingress" in step.values:
-        policy = {
-            "podSelector": {"matchExpressions": [{"key": NODE_ROLE, "operator": "Exists"}]},
-            "policyTypes": ["Ingress"],
-            "ingress": step.values["ingress"],
-        }
-        objects.append(
-            {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": policy}
-        )
+        objects.append(build_network_policy(metadata, step.values["ingress"]))
     budgets = {f"{NAME}-{name}": budget for name, budget in sorted(step.values.get("budgets", {}).items())}
     if voters := step.values.get("budget"):
         selector = {"matchLabels": {NODE_ROLE: voters["role"]}}

@@ -151,7 +151,7 @@ def _render_step(plan: Plan, step: Step, mark: str) -> Iterator[str]:
         yield from _wrap_text(_describe_handoff(step) + _describe_border(step), lead, indent)
     elif isinstance(step, AddressStep):
         ports = ", ".join(_group_ports(step.ports)) or "none"
-        yield from _wrap_text(f"address of Service {step.service.namespace}/{step.service.name}", lead, indent)
+        yield from _wrap_text(f"address of {step.title}", lead, indent)
         yield from _wrap_text(ports, f"{indent}ports: ", indent)
     elif isinstance(step, DnsStep):
         name = f"*.{step.domain}" if step.domain else _count_noun(len(step.hosts), "name")

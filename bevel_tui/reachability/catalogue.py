@@ -65,8 +65,9 @@ OBJECT_KINDS: tuple[CheckKind, ...] = (
         "If one of these objects is misconfigured, the checks that depend on it are skipped.",
         "The object is missing, has a different class, or does not point to the Service in the plan.",
         failures=(
-            Failure("route-missing", "The host or port has no Ingress, Mapping or TCPMapping."),
-            Failure("route-class", "The Ingress uses a class that this gateway does not serve."),
+            Failure("route-missing", "The host or port has no route."),
+            Failure("route-class", "The route names another IngressClass or Gateway."),
+            Failure("route-refused", "The Gateway has not accepted the route."),
             Failure(
                 "route-passthrough",
                 "The TLS passthrough setting on the Ingress differs from the plan.",

@@ -12,6 +12,8 @@ from bevel_tui.records.shell import kubectl, quoted
 OLD_PREFIX, NEW_PREFIX = "external-dns.alpha.kubernetes.io/", "external-dns.kubernetes.io/"
 #: both are written; each holds names joined by commas
 ANNOTATIONS = OLD_ANNOTATION, NEW_ANNOTATION = f"{OLD_PREFIX}hostname", f"{NEW_PREFIX}hostname"
+#: the addresses for the records, in place of the Service's own
+TARGETS = f"{OLD_PREFIX}target", f"{NEW_PREFIX}target"
 #: provider -> the key of the Secret that holds its credentials
 CREDENTIAL_KEYS = {
     "aws": "credentials",

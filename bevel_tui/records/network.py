@@ -21,7 +21,7 @@ from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, Secret
 from bevel_tui.records.monitoring import Monitoring
 from bevel_tui.records.pods import Pods, PodSettings, Role, RoleSettings, Toleration, combine_settings
 
-GatewayName = Literal["haproxy", "ambassador", "istio", "none"]
+GatewayName = Literal["haproxy", "ambassador", "gateway-api", "istio", "none"]
 
 #: values of `Network.defaults`: the pods and volumes of Bevel v1.3.0, and those that bevel-tui gives a new network
 BEVEL_DEFAULTS: Final = 2024
@@ -70,8 +70,11 @@ class Storage(Model):
 class ExistingGateway(Model):
     """An existing gateway to use instead of installing one."""
 
-    namespace: Name = Field(description="Namespace of the gateway's Service.")
-    service: Name = Field(description="The gateway's Service. It must be of type LoadBalancer or have an external IP.")
+    namespace: Name = Field(description="Namespace of the gateway's Service, or of the Gateway.")
+    service: Name | None = Field(
+        None, description="The gateway's Service. It must be of type LoadBalancer or have an external IP."
+    )
+    name: Name | None = Field(None, description="Name of the Gateway. With `gateway-api`, it replaces `service`.")
     address: IPv4 | DnsName | None = Field(
         None,
         description="Public IPv4 address or host name of the gateway. If you set it, bevel-tui does not read the Service, "
@@ -144,7 +147,8 @@ class Gateway(Model):
     """The gateway in each cluster. It receives all external connections."""
 
     type: GatewayName = Field(
-        description="Use `haproxy` for Fabric, `ambassador` for the other platforms, or `none` for a single-cluster network."
+        description="`haproxy` and `gateway-api` (a Gateway that the cluster has) serve Fabric, Besu and GoQuorum. "
+        "`ambassador` serves all but Fabric. `none` is for a single cluster."
     )
     edition: Literal["emissary", "edge-stack"] = Field(
         "emissary",

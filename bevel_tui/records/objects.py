@@ -105,3 +105,20 @@ def parse_time(timestamp: object) -> float | None:
         return datetime.fromisoformat(timestamp).timestamp()
     except ValueError:
         return None
+
+
+def matches_selector(selector: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
+    """Whether labels match a label selector (matchLabels and matchExpressions). An empty selector matches all."""
+    if not (selector.get("matchLabels") or {}).items() <= labels.items():
+        return False
+    for rule in selector.get("matchExpressions") or ():
+        value, values = labels.get(str(rule.get("key"))), rule.get("values") or ()
+        fits = {
+            "In": value in values,
+            "NotIn": value not in values,
+            "Exists": value is not None,
+            "DoesNotExist": value is None,
+        }.get(str(rule.get("operator")), False)
+        if not fits:
+            return False
+    return True

@@ -138,6 +138,8 @@ class Endpoint:
     token: tuple[ObjectRef, str] | None = None
     #: the component's interface for administration, as ``name.namespace:port``; no route leads to it
     administration: str | None = None
+    #: the only paths that a route may publish; empty: all
+    paths: tuple[str, ...] = ()
 
     @property
     def over_tls(self) -> bool:
@@ -438,12 +440,24 @@ class HandoffStep(Step):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AddressStep(Step):
-    """Wait until the gateway's Service has an address; `ports` must be on the Service."""
+    """Wait until the gateway's Service has an address; `ports` must be on the Service. `service` may be a Gateway."""
 
     service: ObjectRef
     ports: tuple[int, ...] = ()
     #: the address that the preset states; the Service is then not read
     address: str | None = None
+    #: a Service of the network that tells external-dns the names and the address, because a Gateway is never changed
+    names_service: ObjectRef | None = None
+
+    @property
+    def annotated_service(self) -> ObjectRef:
+        """The Service from which external-dns makes the records."""
+        return self.names_service or self.service
+
+    @property
+    def title(self) -> str:
+        """``Service namespace/name``, or the same for a Gateway."""
+        return f"{self.service.kind} {self.service.namespace}/{self.service.name}"
 
 
 @dataclass(frozen=True, slots=True)

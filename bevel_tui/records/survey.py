@@ -17,9 +17,9 @@ Provider = Literal["EKS", "AKS", "GKE", "DOKS", "OpenShift", "kind", "minikube",
 
 @dataclass(frozen=True, slots=True)
 class FoundGateway:
-    """An installed gateway: its kind as in presets, its Service and its address."""
+    """An installed gateway: its kind as in presets, the name of its Service or Gateway, and its address."""
 
-    kind: Literal["haproxy", "ambassador", "istio"]
+    kind: Literal["haproxy", "ambassador", "gateway-api", "istio"]
     namespace: str
     service: str
     address: str = ""

@@ -21,6 +21,7 @@ from bevel_tui.sandbox.apiserver.command_result import Ended
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.fake_dns_admin import DnsAdministrator
 from bevel_tui.sandbox.fake_external_dns import ExternalDns
+from bevel_tui.sandbox.gateway.controller import GatewayController
 from bevel_tui.sandbox.gateway.listeners import Gateways
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.sandbox.simulated_platforms import join_services, load_catalogue, load_programs, load_services
@@ -121,7 +122,13 @@ class Conductor:
         for number, (name, client) in enumerate(clients.items(), start=1):
             self._simulators.append(Simulator(self.world, name, number, client, controllers=self.controllers))
         await asyncio.gather(*(simulator.start() for simulator in self._simulators))
-        parts: tuple[Follower, ...] = (self.gateways, self.person, self.external_dns, *self.followers)
+        parts: tuple[Follower, ...] = (
+            self.gateways,
+            GatewayController(),
+            self.person,
+            self.external_dns,
+            *self.followers,
+        )
         for simulator in self._simulators:
             for part in parts:
                 part.watch(simulator.site)

@@ -107,7 +107,7 @@ class DnsAdministrator:
     def _find_gateway_addresses(self, site: Site, cluster: Cluster, kind: str) -> tuple[str, ...]:
         if cluster.existing_gateway:
             gateway = cluster.existing_gateway
-            service = site.view.get("Service", gateway.namespace, gateway.service)
+            service = site.view.get("Service", gateway.namespace, str(gateway.service or gateway.name))
             services = [service] if service else []
         else:
             services = gateway_services(site, kind)

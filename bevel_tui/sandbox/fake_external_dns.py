@@ -15,7 +15,7 @@ from datetime import UTC, datetime
 
 from bevel_tui.gateways.external_dns import find_settings
 from bevel_tui.reachability.dns.external_dns import Controller, find_controllers, owner_of
-from bevel_tui.records.external_dns_annotations import announced
+from bevel_tui.records.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import MutableObject, get_annotations, get_name
 from bevel_tui.sandbox.fake_dns_admin import networks_in
 from bevel_tui.sandbox.workloads.services import balancer_addresses
@@ -127,7 +127,7 @@ class ExternalDns:
             return True
         resource = f"service/{_service_key(service)}"
         text = f'"heritage=external-dns,external-dns/owner={controller.owner},external-dns/resource={resource}"'
-        service_addresses = tuple(balancer_addresses(service))
+        service_addresses = _list_targets(service)
         if names.values(name, "A") != set(service_addresses):
             names.set(name, "A", service_addresses, ttl=ttl)
         if names.values(registry, "TXT") != {text}:
@@ -154,8 +154,13 @@ def _registry_name(controller: Controller, name: str) -> str:
     return controller.registry_names(name, ("a",))[0]
 
 
+def _list_targets(service: MutableObject) -> tuple[str, ...]:
+    own_addresses = balancer_addresses(service) if service["spec"].get("type") == "LoadBalancer" else ()
+    return announced(service, *TARGETS) or tuple(own_addresses)
+
+
 def _announced_names(controller: Controller, service: MutableObject) -> list[str]:
-    if service["spec"].get("type") != "LoadBalancer" or not balancer_addresses(service):
+    if not _list_targets(service):
         return []
     return [name.rstrip(".") for name in announced(service, *controller.annotations)]
 

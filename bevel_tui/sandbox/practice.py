@@ -12,6 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.sandbox.faults.partition import set_firewall
+from bevel_tui.sandbox.gateway.provision import create_gateways
 from bevel_tui.sandbox.process import start
 
 
@@ -26,6 +27,7 @@ async def simulate_clusters(network: Network, *, speed: float) -> AsyncIterator[
     )
     try:
         await create_dns_credentials(network, str(handle.kubeconfig))
+        await create_gateways(network, str(handle.kubeconfig))
         yield network.model_copy(update={"clusters": clusters}), str(handle.kubeconfig)
     finally:
         await handle.stop()

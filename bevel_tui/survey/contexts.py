@@ -15,6 +15,7 @@ from typing import Any, Protocol
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.contexts import Context, Kubeconfig
 from bevel_tui.records.errors import REMEDY, BevelError, Code
+from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.shell import quoted
@@ -227,6 +228,7 @@ async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
         asked("networks", client.list("v1", "ConfigMap", HOME)),
     )
     groups = [str(group.get("name")) for group in (apis or {}).get("groups") or ()]
+    gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
     kind = providers.detect_provider(row.version, client.server, nodes or (), groups)
     simulated = description is not None
     balancer, balancer_reason = providers.load_balancer(kind, services, groups, simulated=simulated)
@@ -245,7 +247,7 @@ async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
         load_balancer=balancer,
         load_balancer_why=balancer_reason,
         missing_rights=None if rights is None else describe_needs(rights),
-        gateways=None if services is None else providers.find_gateways(services),
+        gateways=None if services is None else providers.find_gateways(services, gateways or ()),
         external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
         networks=tuple(sorted(_list_networks(inventories or ()))),
         simulated=simulated,

@@ -98,12 +98,15 @@ def load_balancer(
     return None, "the cluster has no Service of type LoadBalancer yet"
 
 
-def find_gateways(services: Sequence[Object]) -> tuple[FoundGateway, ...]:
-    """Return the existing gateways, by the labels of their charts.
+def find_gateways(services: Sequence[Object], gateways: Sequence[Object] = ()) -> tuple[FoundGateway, ...]:
+    """Return the Gateways, and the other gateways by the labels of their charts.
 
     Services that are not reachable from outside are ignored.
     """
     installed_gateways = []
+    for gateway in gateways:
+        meta, addresses = gateway["metadata"], get_status(gateway).get("addresses") or [{"value": ""}]
+        installed_gateways.append(FoundGateway("gateway-api", meta["namespace"], meta["name"], addresses[0]["value"]))
     for service in services:
         meta, spec = service["metadata"], get_spec(service)
         labels = meta.get("labels") or {}

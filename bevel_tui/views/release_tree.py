@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.gateways import ROUTE_KINDS
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.object_health import Health, health
@@ -19,8 +20,8 @@ from bevel_tui.views.overview import Place
 
 #: the kinds of objects that are shown, in this order
 KINDS = (
-    "Job", "StatefulSet", "Deployment", "DaemonSet", "Pod", "Service", "PersistentVolumeClaim", "Ingress", "Mapping",
-    "TCPMapping", "Listener", "Host", "ConfigMap", "Secret",
+    "Job", "StatefulSet", "Deployment", "DaemonSet", "Pod", "Service", "PersistentVolumeClaim", *ROUTE_KINDS,
+    "Listener", "Host", "ConfigMap", "Secret",
 )  # fmt: skip
 _OWN = ("ConfigMap", "Secret")  # shown only if a plan or a label assigns them
 

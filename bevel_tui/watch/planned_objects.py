@@ -118,7 +118,7 @@ def read_past(network: Network, founding: Mapping[str, str] | None) -> Past | No
 
 
 def _name_service(service: ObjectRef | None) -> str:
-    return f"{service.namespace}/{service.name}" if service is not None else ""
+    return f"{service.namespace}/{service.name}" if service is not None and service.kind == "Service" else ""
 
 
 def _make_key(ref: ObjectRef) -> str:

@@ -15,6 +15,7 @@ from typing import NamedTuple
 from bevel_tui.clusters.labels import HOME
 from bevel_tui.helm.running_values import FLUX_NAME
 from bevel_tui.records.argocd import TRACKING
+from bevel_tui.records.gateways import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.objects import MutableObject, get_annotations, get_labels, get_mutable
 
 
@@ -37,7 +38,6 @@ class WatchedKind(NamedTuple):
 
 #: annotation of Helm with the name of the release; kept on objects of Flux, whose records may be in another namespace
 HELM_RELEASE = "meta.helm.sh/release-name"
-_GATEWAY = "getambassador.io/v3alpha1"
 _ADMISSION = "admissionregistration.k8s.io/v1"
 
 KINDS: tuple[WatchedKind, ...] = (
@@ -66,10 +66,11 @@ KINDS: tuple[WatchedKind, ...] = (
     WatchedKind("apiextensions.k8s.io/v1", "CustomResourceDefinition", namespaced=False),
     WatchedKind(_ADMISSION, "ValidatingWebhookConfiguration", namespaced=False, optional=True),
     WatchedKind(_ADMISSION, "MutatingWebhookConfiguration", namespaced=False, optional=True),
-    WatchedKind(_GATEWAY, "Mapping", optional=True),
-    WatchedKind(_GATEWAY, "TCPMapping", optional=True),
-    WatchedKind(_GATEWAY, "Host", optional=True),
-    WatchedKind(_GATEWAY, "Listener", optional=True),
+    WatchedKind(AMBASSADOR_API, "Mapping", optional=True),
+    WatchedKind(AMBASSADOR_API, "TCPMapping", optional=True),
+    WatchedKind(AMBASSADOR_API, "Host", optional=True),
+    WatchedKind(AMBASSADOR_API, "Listener", optional=True),
+    *(WatchedKind(GATEWAY_API, kind, optional=True, extra=True) for kind in GATEWAY_API_ROUTES),
     WatchedKind("helm.toolkit.fluxcd.io/v2", "HelmRelease", optional=True),
     WatchedKind("monitoring.coreos.com/v1", "Prometheus", optional=True, extra=True),
     WatchedKind("monitoring.coreos.com/v1", "ServiceMonitor", optional=True, extra=True),

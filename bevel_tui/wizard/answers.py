@@ -145,7 +145,7 @@ class Draft:
     @property
     def gateway(self) -> str:
         """The chosen or proposed gateway."""
-        return str(self._tree["gateway"].get("type") or proposals.gateway(self.platform, len(self.clusters)))
+        return str(self._tree["gateway"].get("type") or proposals.propose_gateway(self))
 
     @property
     def clusters(self) -> Sequence[Mapping[str, Any]]:
@@ -378,15 +378,20 @@ class Draft:
             entry.pop("domain", None)
         if self.gateway == "none":
             entry.pop("gateway_annotations", None)
-        if self.gateway == "none" or self.get((SWITCH, "edge", index)) == "install":
-            entry.pop("existing_gateway", None)
-        else:
-            keys = ("namespace", "service", "ingress_class")
-            existing_gateway = {key: self.get(("clusters", index, "existing_gateway", key)) for key in keys}
-            if self.gateway != "haproxy":
-                del existing_gateway["ingress_class"]
-            entry["existing_gateway"] = _without_empty(existing_gateway)
+        entry.pop("existing_gateway", None)
+        if keys := self.list_existing_keys(index):
+            answers = {key: self.get(("clusters", index, "existing_gateway", key)) for key in keys}
+            answers["address"] = self.said(("clusters", index, "existing_gateway", "address"))
+            entry["existing_gateway"] = _without_empty(answers)
         return _without_empty(entry, keep=("existing_gateway",))
+
+    def list_existing_keys(self, index: int) -> tuple[str, ...]:
+        """The fields that name the existing gateway of a cluster. Empty if it uses none."""
+        if self.gateway == "gateway-api":
+            return ("namespace", "name")
+        if self.gateway == "none" or self.get((SWITCH, "edge", index)) == "install":
+            return ()
+        return ("namespace", "service", "ingress_class") if self.gateway == "haproxy" else ("namespace", "service")
 
     def _organization(self, index: int, entry: dict[str, Any]) -> dict[str, Any]:
         for key in ("name", "cluster"):

@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from functools import cache
 from typing import NamedTuple, cast, get_args
 
+from bevel_tui.records import gateways
+
 
 class About(NamedTuple):
     """The title, description and requirements of a platform or gateway."""
@@ -19,23 +21,24 @@ class About(NamedTuple):
     needs: str = ""
 
 
-GATEWAYS: Mapping[str, About] = {
-    "haproxy": About("HAProxy Ingress", "Forwards TLS connections to the nodes by host name.", "443 (TLS), 80"),
-    "ambassador": About(
-        "Emissary-ingress",
+_DESCRIPTIONS = {
+    "haproxy": (
+        "Routes by host name and by port, and passes TLS through.",
+        "80, 443, and the nodes' P2P ports, if any",
+    ),
+    "ambassador": (
         "Routes by host name and by port. Presets call it ambassador.",
         "80 or 443, and one P2P port for each node",
     ),
-    "istio": About("Istio", "A service mesh.", ""),
-    "none": About(
-        "No gateway",
-        "For single-cluster networks without external access. No DNS records are needed.",
-        "none",
-    ),
+    "gateway-api": ("Adds routes to a Gateway of Traefik, Envoy Gateway, Istio or Cilium.", "those of its listeners"),
+    "istio": ("A service mesh.", ""),
+    "none": ("For single-cluster networks without external access. No DNS records are needed.", "none"),
+}
+GATEWAYS: Mapping[str, About] = {
+    name: About(facts.title, *_DESCRIPTIONS[name]) for name, facts in gateways.GATEWAYS.items()
 }
 
-
-_EDITIONS = {"emissary": "Emissary-ingress", "edge-stack": "Ambassador Edge Stack"}
+_EDITIONS = {"emissary": GATEWAYS["ambassador"].title, "edge-stack": "Ambassador Edge Stack"}
 
 
 def name_gateway(gateway: str, edition: str | None = None) -> str:

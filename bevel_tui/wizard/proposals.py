@@ -124,11 +124,13 @@ def domain(name: str, *, simulated: bool, others: Sequence[tuple[str, str]], num
     return None
 
 
-def gateway(platform: str, clusters: int) -> str:
-    """The gateway: none for one cluster, else the one that the platform's charts support."""
-    if clusters < 2:
+def propose_gateway(draft: Answers) -> str:
+    """None for one cluster, else the recommended one. Only the charts have routes for a transaction manager."""
+    if len(draft.clusters) < 2:
         return "none"
-    return registry.platform(platform).gateway
+    record = registry.platform(draft.platform)
+    has_manager = draft.said(("platform", "transaction_manager")) not in (None, "none")
+    return record.gateway if has_manager else record.list_gateways()[0]
 
 
 def p2p_ports(platform: str, gateway: str, number: int = 1) -> str | None:
@@ -175,7 +177,7 @@ def proposal(draft: Answers, path: YamlPath) -> Any:
         case ("clusters", int(i), "existing_gateway", str(key)):
             row = draft.facts(i)
             matching_gateway = next((g for g in (row.gateways if row else None) or () if g.kind == draft.gateway), None)
-            return getattr(matching_gateway, key, None)
+            return getattr(matching_gateway, "service" if key == "name" else key, None)
         case ("organizations", int(i), str(key)):
             return _propose_for_organization(draft, i, key)
         case ("organizations", int(i), str(role), str(key)) if role == role_field(draft.platform):

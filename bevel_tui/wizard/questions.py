@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.network import schema
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.platforms.registry import platform as record_of
 from bevel_tui.records.preset_problem import Problem, YamlPath
 from bevel_tui.wizard import tables
@@ -98,7 +99,7 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
     first = [field(("gateway", "type"))]
     if kind == "ambassador":
         first.append(field(("gateway", "edition"), advanced=True))
-    if kind == "ambassador" or draft.by_address:
+    if (kind != "none" and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
         first.append(field(("gateway", "p2p_ports"), advanced=True))
     if kind != "none" and not draft.by_address:
         explanation = (
@@ -116,11 +117,12 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
         if kind != "none":
             if not (draft.by_address or draft.has_address_names):
                 cluster_fields.append(field(("clusters", i, "domain")))
-            cluster_fields.append(_gateway_switch(i))
-            if draft.get((SWITCH, "edge", i)) == "existing":
-                cluster_fields += [field(("clusters", i, "existing_gateway", key)) for key in ("namespace", "service")]
-                if kind == "haproxy":
-                    cluster_fields.append(field(("clusters", i, "existing_gateway", "ingress_class"), advanced=True))
+            if kind != "gateway-api":
+                cluster_fields.append(_gateway_switch(i))
+            if keys := draft.list_existing_keys(i):
+                for key in keys:
+                    question = field(("clusters", i, "existing_gateway", key), advanced=key == "ingress_class")
+                    cluster_fields.append(replace(question, required=key != "ingress_class"))
             else:
                 cluster_fields.append(field(("clusters", i, "gateway_annotations"), advanced=True))
         if draft.by_address:

@@ -22,6 +22,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
 from tests.contract.test_passwords_and_tokens import PRESETS, read_preset
 from tests.contract.topologies import GROWN, MORE, TOPOLOGIES
+from tests.gateways.pairs import make_pair
 from tests.platforms.networks import CLUSTERS, NO_CA, besu, fabric, quorum
 
 _PLAN_CASES = sorted((Path(__file__).parents[1] / "plan" / "cases").glob("*.yaml"))
@@ -72,6 +73,11 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
     for make in (besu, quorum):
         for rpc in ("token", "none"):
             yield f"{make.__name__} with rpc {rpc}", list_releases(make(exposure={"rpc": rpc}))
+    for ledger, changes in (("besu", [("exposure", {"rpc": "token"})]), ("besu", []), ("quorum", []), ("fabric", [])):
+        yield (
+            f"{ledger} on a Gateway{' with a token' * len(changes)}",
+            list_releases(make_pair(ledger, "gateway-api", *changes)),
+        )
     upgraded = besu(platform={"version": "26.8.0"})
     yield "upgraded besu", list_releases(upgraded, Past.of(besu(platform={"version": "23.10.2"})).after(upgraded))
     founded, grown = (

@@ -82,6 +82,10 @@ ALL_OPEN = (*OLD, *OPEN, ("organizations.0.exposure", "open"))
 VAULT = (("vault", {"address": "http://vault.example.test", "token": {"env": "A"}}),)
 LOGIN = (("registry", {"server": "ghcr.io", "username": {"env": "A"}, "password": {"env": "B"}}),)
 EXISTING = (("clusters.0.existing_gateway", {"namespace": "edge", "service": "door"}),)
+ATTACHED = (
+    ("gateway.type", "gateway-api"),
+    *((f"clusters.{i}.existing_gateway", {"namespace": "edge", "name": "door"}) for i in (0, 1)),
+)
 UPDATES = (("dns", {"mode": "rfc2136", "rfc2136": {"server": "192.0.2.1", "key_name": "a", "key": {"env": "A"}}}),)
 CONTROLLER = (("dns", {"mode": "external-dns", "external_dns": {"provider": "aws"}}),)
 PROVISIONER = (("clusters.0.storage", {"provisioner": "disk.example.test"}),)
@@ -119,6 +123,7 @@ SURROUNDINGS = [
     Case("clusters.0.kubeconfig", "other.yaml", RUN_ONLY),
     Case("clusters.0.existing_gateway.namespace", "front", Seen("Step", "front"), given=EXISTING),
     Case("clusters.0.existing_gateway.service", "portal", Seen("Step", "portal"), given=EXISTING),
+    Case("clusters.0.existing_gateway.name", "portal", Seen("HTTPRoute", "portal"), given=ATTACHED),
     Case("clusters.0.existing_gateway.address", "192.0.2.7", Seen("Step", "192.0.2.7"), given=EXISTING),
     Case("clusters.0.public_ip", "192.0.2.7", RUN_ONLY),
     Case("clusters.0.dns", "skip", RUN_ONLY),

@@ -4,10 +4,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.diagnosis.rules.network_policies import matches_selector
 from bevel_tui.plan import policy_chart
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections
+from bevel_tui.records.objects import matches_selector
 from bevel_tui.sandbox.workloads.nodes import find_node
 from tests.plan.test_pod_settings import find_objects, find_pods, list_releases, make_network
 

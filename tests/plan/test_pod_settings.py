@@ -9,7 +9,6 @@ import yaml
 
 from bevel_tui.clusters.state.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
 from bevel_tui.deploy.compare.changed_workloads import is_newer
-from bevel_tui.diagnosis.rules.network_policies import matches_selector
 from bevel_tui.network import rules
 from bevel_tui.network.load import parse, validate_data
 from bevel_tui.network.model import Network
@@ -20,6 +19,7 @@ from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_policy import WORKLOADS, exempt_from_mirror
 from bevel_tui.reachability.probe_pod.job import job
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import matches_selector
 from bevel_tui.records.steps import ReleaseStep, SecretStep
 
 NODES = {

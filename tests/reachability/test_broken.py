@@ -27,8 +27,9 @@ from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.routes.objects import AMBASSADOR, Edge
+from bevel_tui.reachability.routes.objects import Edge
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.gateways import AMBASSADOR_API
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from tests.reachability.probes import PROBES
 
@@ -188,17 +189,17 @@ def objects_of(endpoints: tuple[Endpoint, ...]) -> dict[str, list[dict[str, Any]
         ingress = {"ingressClassName": "haproxy", "rules": [rule]}
         if one.protocol == "tcp":
             mapping = {"port": one.port, "service": one.service}
-            made["TCPMapping"].append(manifest(AMBASSADOR, "TCPMapping", one.id, mapping))
-            made["Listener"].append(manifest(AMBASSADOR, "Listener", one.id, {"port": one.port, "protocol": "TCP"}))
+            made["TCPMapping"].append(manifest(AMBASSADOR_API, "TCPMapping", one.id, mapping))
+            made["Listener"].append(manifest(AMBASSADOR_API, "Listener", one.id, {"port": one.port, "protocol": "TCP"}))
             continue
         made["Ingress"].append(manifest("networking.k8s.io/v1", "Ingress", one.id, ingress, annotations=notes))
         upgrade = {"allow_upgrade": ["websocket"]} if one.probe == "ws" else {}
         spec = {"host": one.host, "prefix": "/", "service": f"http://{one.service}", **upgrade}
-        made["Mapping"].append(manifest(AMBASSADOR, "Mapping", one.id, spec))
+        made["Mapping"].append(manifest(AMBASSADOR_API, "Mapping", one.id, spec))
         if one.protocol == "https":
             host = {"hostname": one.host, "tlsSecret": {"name": f"{one.id}-tls", "namespace": SPACE}}
-            made["Host"].append(manifest(AMBASSADOR, "Host", one.id, host))
-    made["Host"].append(manifest(AMBASSADOR, "Host", "catch-all", {"hostname": "*"}))
+            made["Host"].append(manifest(AMBASSADOR_API, "Host", one.id, host))
+    made["Host"].append(manifest(AMBASSADOR_API, "Host", "catch-all", {"hostname": "*"}))
     return made
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.reachability.routes.objects import Edge, ingress_routes
+from bevel_tui.reachability.routes.objects import Edge
 
 
 @pytest.mark.parametrize(
@@ -25,4 +25,4 @@ def test_an_asterisk_of_an_ingress_stands_for_one_label(pattern: str, host: str,
         "spec": {"rules": [{"host": pattern, "http": {"paths": [{"backend": backend}]}}]},
     }
     edge = Edge("haproxy", {"Ingress": (ingress,)})
-    assert [route.words for route in ingress_routes(edge, host)] == (["Ingress n/i"] if found else [])
+    assert [route.words for route in edge.routes if route.serves(host)] == (["Ingress n/i"] if found else [])

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.platforms.common.simulated.jobs import named_objects
-from bevel_tui.sandbox.gateway.routes import Target, host_matches, service_target
+from bevel_tui.records.routes import covers_host
+from bevel_tui.sandbox.gateway.routes import Target, service_target
 
 
 @pytest.mark.parametrize(
@@ -21,7 +22,7 @@ from bevel_tui.sandbox.gateway.routes import Target, host_matches, service_targe
     ],
 )
 def test_hosts(pattern: str, host: str, fits: bool) -> None:
-    assert host_matches(pattern, host) is fits
+    assert covers_host(pattern, host) is fits
 
 
 @pytest.mark.parametrize(

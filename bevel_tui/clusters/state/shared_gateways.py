@@ -153,6 +153,7 @@ def merge_ports_and_names(base: Any, more: Any) -> Any:
     """Return the values of `base` with the ports and DNS names of `more`. Other differences are ignored."""
     if isinstance(base, Mapping) and isinstance(more, Mapping):
         result = {key: merge_ports_and_names(value, more[key]) if key in more else value for key, value in base.items()}
+        result |= {key: value for key, value in more.items() if key not in base and value and _is_port_list(value)}
         for key in ANNOTATIONS:
             if isinstance(more.get(key), str):
                 result[key] = _merge_names(base.get(key), more[key])

@@ -9,6 +9,7 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.deploy.admission.first_run import check_first_run
+from bevel_tui.deploy.admission.gateway import check_gateway
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
 from bevel_tui.deploy.admission.quotas import check_quotas
@@ -50,6 +51,7 @@ async def _review_cluster(ctx: RunContext, access: Access, releases: Sequence[Pl
     steps: list[ReleaseStep] = [release.step for release in releases]
     try:
         obstacles = await check_volumes(access, steps, ctx.former_steps)
+        obstacles += await check_gateway(ctx, access)
         if ctx.network.probe.admission:
             obstacles += await _review_namespaces(access, releases)
             return obstacles + await check_first_run(access, ctx.network, releases)

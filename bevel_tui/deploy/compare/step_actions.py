@@ -114,7 +114,7 @@ def _decide_annotation(
     missing_names = find_missing_names(step, service)
     if not missing_names:
         return NOTHING
-    cause = f"{_name_service(gateway)} is missing the names {', '.join(missing_names)} for external-dns"
+    cause = f"{gateway.title} is missing the names {', '.join(missing_names)} for external-dns"
     return Decision("update", cause, ready=False)
 
 
@@ -124,9 +124,7 @@ async def _decide_records(
     """Decide whether bevel-tui must change the records in the domain's zone."""
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     if not gateway_addresses:
-        return Decision(
-            "create", f"{_name_service(gateway)} does not have an address for the DNS records yet", ready=False
-        )
+        return Decision("create", f"{gateway.title} does not have an address for the DNS records yet", ready=False)
     other_networks = frozenset(neighbour.network for neighbour in ctx.shared.neighbours.get(step.cluster, ()))
     try:
         zone_change = await ctx.tools.reach.foresee(ctx.access(step), step, gateway_addresses, other_networks)
@@ -137,10 +135,6 @@ async def _decide_records(
     if zone_change.outcome in {"unchanged", "found"}:
         return NOTHING
     return Decision("create" if zone_change.outcome == "created" else "update", zone_change.words, ready=False)
-
-
-def _name_service(gateway: AddressStep) -> str:
-    return f"Service {gateway.service.namespace}/{gateway.service.name}"
 
 
 async def _decide_object(

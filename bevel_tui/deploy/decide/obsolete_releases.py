@@ -85,6 +85,18 @@ def find_removal_steps(
     )
 
 
+def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
+    """Return the steps of `new` that `old` lacks. The releases of all gateways have one id, so another gateway gets its own."""
+    old_identities = {step.id: _identity_of(step) for step in old}
+    added = []
+    for step in new:
+        if step.id not in old_identities:
+            added.append(step)
+        elif isinstance(step, ReleaseStep) and _identity_of(step) != old_identities[step.id]:
+            added.append(replace(step, id=f"{step.cluster}/{step.namespace}/{step.release}"))
+    return added
+
+
 def _is_rebuilt(organization: str, rebuilt_organizations: Collection[str] | None) -> bool:
     return rebuilt_organizations is None or organization in rebuilt_organizations
 

@@ -9,6 +9,7 @@ may be removed next.
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gateway_service import read_gateway_service
@@ -36,7 +37,11 @@ async def has_dns_records(run: Run, step: DnsStep, access: Access) -> bool:
     reach = run.backends.reach(run.network, run.options)
     if step.update is None:
         gateway = _find_gateway(run, step)
-        service = await access.client.get(gateway.service) if gateway is not None else None
+        if gateway is None or await access.client.get(gateway.annotated_service) is None:
+            return False
+        # the names are on the real Service, which is not read for a stated address
+        source = gateway if gateway.names_service else replace(gateway, address=None)
+        service = await read_gateway_service(access.client.get, source)
         if service is None:
             return False
         announced = len(external_dns.find_missing_names(step, service)) < len(external_dns.names_of(step))
@@ -59,7 +64,7 @@ async def withdraw_records(run: Run, step: DnsStep, access: Access, cancel: Canc
     service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     if step.update is None:
-        ref = gateway.service if gateway is not None else None
+        ref = gateway.annotated_service if gateway is not None else None
         return await _remove_by_external_dns(run, step, access, ref, gateway_addresses, cancel)
     secrets = Secrets.resolve([step])
     run.emit.hide(secrets.values())

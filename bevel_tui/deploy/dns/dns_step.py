@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.deploy.dns import external_dns
+from bevel_tui.deploy.dns import external_dns, gateway_move
 from bevel_tui.deploy.dns.addresses import gateway_of
 from bevel_tui.deploy.dns.wait_cluster_dns import query_early
 from bevel_tui.deploy.run.run_context import RunContext
@@ -39,6 +39,9 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     addresses = ctx.dns.gateway_addresses.get(step.address_step, ())
     if has_address_names(ctx, step):
         return await _check_address_names(ctx, step, addresses)
+    former = await gateway_move.find_former_gateway(ctx, step)
+    if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):
+        return stopped
     written = False
     if step.update is not None:
         refused = await _write_records(ctx, step, addresses)
@@ -47,6 +50,10 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
         written = refused is not None
     if step.mode == "external-dns":
         written = await _annotate_service(ctx, step)
+        if former is not None:
+            ctx.effects.created.discard(step.id)  # a rollback would delete the records
+        if former is not None and former.annotated_service != gateway_of(ctx.plan, step).annotated_service:
+            await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
     wait = _RecordWait(ctx, step)
     try:
         state = await ctx.cancel.unless_stopped(wait.until_ready(addresses))
@@ -57,6 +64,8 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     if state is None:
         return wait.explain_stop()
     await _report_ready(ctx, step, state)
+    if former is not None:
+        return await gateway_move.wait_for_caches(ctx, step)
     return Result("ok" if wait.waiting_for or written else "unchanged")
 
 
@@ -236,10 +245,12 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
     It is missing on a gateway that existed before, and after an interrupted removal.
     """
     gateway = gateway_of(ctx.plan, step)
-    is_changed = await external_dns.announce(ctx.access(step), step, gateway.service)
+    service = gateway.annotated_service
+    targets = ctx.dns.gateway_addresses.get(gateway.id, ()) if gateway.names_service else ()
+    is_changed = await external_dns.announce(ctx.access(step), step, service, targets)
     if is_changed:
         ctx.effects.changed.add(step.id)
-        service_name = f"{gateway.service.namespace}/{gateway.service.name}"
+        service_name = f"{service.namespace}/{service.name}"
         text = f"DNS: {service_name} is annotated with {', '.join(external_dns.names_of(step))} for external-dns"
         ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     # `created` makes a rollback remove the names first, while external-dns still runs and can delete the records

@@ -22,7 +22,7 @@ from bevel_tui.reachability.dns.external_dns import CHECK, Controller, Facts
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, leads_there
 from bevel_tui.records.checks import CheckResult, CheckStatus
-from bevel_tui.records.external_dns_annotations import ANNOTATIONS, announced, list_names
+from bevel_tui.records.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
@@ -44,14 +44,17 @@ def find_missing_names(step: DnsStep, service: dict[str, Any] | None) -> tuple[s
     return tuple(name for name in names_of(step) if not all(name in names for names in announced_names))
 
 
-async def announce(access: Access, step: DnsStep, ref: ObjectRef) -> bool:
-    """Add the domain's names to the Service. Return whether the Service was changed. Raises ApiError."""
+async def announce(access: Access, step: DnsStep, ref: ObjectRef, targets: tuple[str, ...] = ()) -> bool:
+    """Add the domain's names to the Service. Return whether the Service was changed. Raises ApiError.
+
+    `targets` are the addresses for the records, if the Service has none of its own.
+    """
 
     def with_ours(known: tuple[str, ...]) -> Iterable[str]:
         present_names = {name.strip(".") for name in known}
         return (*known, *(f"{name}." for name in names_of(step) if name not in present_names))
 
-    return await _change_names(access, ref, with_ours, own=not step.annotate)
+    return await _change_names(access, ref, with_ours, own=not step.annotate, targets=targets)
 
 
 async def unannounce(access: Access, step: DnsStep, ref: ObjectRef) -> bool:
@@ -65,7 +68,12 @@ async def unannounce(access: Access, step: DnsStep, ref: ObjectRef) -> bool:
 
 
 async def _change_names(
-    access: Access, ref: ObjectRef, names: Callable[[tuple[str, ...]], Iterable[str]], *, own: bool
+    access: Access,
+    ref: ObjectRef,
+    names: Callable[[tuple[str, ...]], Iterable[str]],
+    *,
+    own: bool,
+    targets: tuple[str, ...] = (),
 ) -> bool:
     """Replace the names in each annotation with the result of `names`.
 
@@ -75,6 +83,8 @@ async def _change_names(
         service = await access.client.get(ref)
         current_names = {annotation: announced(service, annotation) for annotation in ANNOTATIONS}
         new_names = {annotation: tuple(names(present_names)) for annotation, present_names in current_names.items()}
+        for annotation in TARGETS if targets else ():
+            current_names[annotation], new_names[annotation] = announced(service, annotation), targets
         if service is None or new_names == current_names:
             return False
         annotations = service["metadata"].setdefault("annotations", {})
@@ -123,7 +133,7 @@ async def check_external_dns(
 
     `owners` maps known owner ids to cluster and domain. The id of this cluster's controller is added to it.
     """
-    service = f"{gateway.service.namespace}/{gateway.service.name}"
+    service = f"{gateway.annotated_service.namespace}/{gateway.annotated_service.name}"
     try:
         controllers = external_dns.find_controllers(await access.client.list("apps/v1", "Deployment"))
     except ApiError as error:

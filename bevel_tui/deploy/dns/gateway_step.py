@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.gateway_service import convert_to_service, read_gateway_service
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import DONE, Result, skip_for
@@ -28,7 +28,8 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     if service is not None and balancer_addresses(service) and not _find_missing_ports(step, service):
         return _record_addresses(ctx, step, service, "unchanged")
     board = ctx.tools.watcher.board(step.cluster, client, step.service.namespace)
-    await board.follow(("Service", "Event"))
+    kind = step.service.kind
+    await board.follow((kind, "Event"))
     reported: tuple[str, ...] = ()
     seconds_left = PORT_PATIENCE
     while not ctx.cancel.stopping.is_set():
@@ -36,10 +37,10 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         failed_need = next((need for need in step.needs if _has_failed(ctx, need)), None)
         if failed_need is not None:
             return skip_for(failed_need)
-        if "Service" in board.errors:
-            raise board.errors["Service"]
+        if kind in board.errors:
+            raise board.errors[kind]
         stamp = board.stamp
-        service = board.get("Service", step.service.name)
+        service = convert_to_service(board.get(kind, step.service.name))
         missing = _find_missing_ports(step, service) if service is not None else ()
         if service is not None and balancer_addresses(service) and not missing:
             return _record_addresses(ctx, step, service, "ok")
@@ -53,7 +54,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
             if seconds_left <= 0:
                 return Result(
                     "failed",
-                    f"Service {step.service.namespace}/{step.service.name} does not expose "
+                    f"{step.title} does not expose "
                     f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}.",
                     _advise_ports(ctx.access(step).context, step, missing),
                 )
@@ -78,6 +79,8 @@ async def assign_local_address(access: Access, service: Object) -> None:
 
 
 def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> str:
+    if step.service.kind == "Gateway":
+        return "Ask the Gateway's owner for a listener on each of these ports (docs/reference/gateways.md)."
     additions = [
         {"op": "add", "path": "/spec/ports/-", "value": {"name": f"tcp-{port}", "port": port}} for port in missing
     ]
@@ -99,11 +102,16 @@ def _find_missing_ports(step: AddressStep, service: Object) -> tuple[int, ...]:
 
 
 def _describe_wait(step: AddressStep, service: Object | None, missing: tuple[int, ...]) -> str:
-    name = f"Service {step.service.namespace}/{step.service.name}"
+    name = step.title
     if service is None:
         return f"{name} to appear"
     if not balancer_addresses(service):
-        return f"an address for {name} from the cluster's load balancer"
+        source = (
+            "its controller, or from existing_gateway.address"
+            if step.service.kind == "Gateway"
+            else "the cluster's load balancer"
+        )
+        return f"an address for {name} from {source}"
     return f"ports {', '.join(map(str, missing))} on {name}"
 
 
@@ -112,7 +120,7 @@ def _record_addresses(ctx: RunContext, step: AddressStep, service: Object, outco
     ctx.dns.gateway_addresses[step.id] = gateway_addresses
     # the rules of presets do not see the annotations of an existing gateway
     if text := describe_ended_tls(get_annotations(service)):
-        name = f"Service {step.service.namespace}/{step.service.name}"
+        name = step.title
         ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=f"{name}: {text}"))
     ctx.emit(
         AddressKnown(

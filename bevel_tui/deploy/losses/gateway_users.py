@@ -20,6 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_namespace, get_spec
+from bevel_tui.records.routes import read_routes
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 _INGRESS = ("networking.k8s.io/v1", "Ingress")
@@ -112,9 +113,7 @@ async def list_foreign_routes(
 
     def is_foreign(obj: Object) -> bool:
         notes = get_annotations(obj)
-        if obj["kind"] == "Ingress" and classes.isdisjoint(
-            {get_spec(obj).get("ingressClassName"), notes.get("kubernetes.io/ingress.class")}
-        ):
+        if obj["kind"] == "Ingress" and classes.isdisjoint(route.gateway for route in read_routes("Ingress", [obj])):
             return False
         release = (notes.get("meta.helm.sh/release-namespace"), notes.get("meta.helm.sh/release-name"))
         return get_namespace(obj) not in emptied and release not in own_releases and ref_of(obj) not in own_objects

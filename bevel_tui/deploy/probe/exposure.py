@@ -15,6 +15,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.exposure_kinds import OBJECTS
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.gateways import GATEWAYS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
 
 #: kind -> API version
@@ -28,10 +29,6 @@ _KINDS = {
     "Role": "rbac.authorization.k8s.io/v1",
     "RoleBinding": "rbac.authorization.k8s.io/v1",
 }
-_ROUTE_KINDS = {
-    "haproxy": {"Ingress": "networking.k8s.io/v1"},
-    "ambassador": {"Mapping": "getambassador.io/v3alpha1", "TCPMapping": "getambassador.io/v3alpha1"},
-}
 _ADOPTED = (
     "bevel-tui does not change the values of an adopted organization. Restrict the sources of its gateway, and correct "
     "the objects with the tool that deployed them. docs/reference/exposure.md lists the settings."
@@ -43,7 +40,7 @@ async def check_objects(network: Network, access: Access) -> AsyncIterator[Check
     find_exposures = platform(network.platform.type).checks().find_exposures
     if find_exposures is None:
         return
-    kinds = {**_KINDS, **_ROUTE_KINDS.get(network.gateway.type, {})}
+    kinds = {**_KINDS, **GATEWAYS[network.gateway.type].route_kinds}
     for organization in network.organizations:
         if organization.cluster != access.name or not organization.managed:
             continue

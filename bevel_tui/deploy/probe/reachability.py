@@ -23,6 +23,7 @@ from bevel_tui.platforms.common.checks import BetweenNodes, ReachedNode
 from bevel_tui.platforms.common.pod_commands import nothing_sent
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS, Ready, check_cluster
+from bevel_tui.reachability.connection_probes import CONNECTIONS
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.updates import Key, Updater, UpdateResult
 from bevel_tui.reachability.dns.wait import PATIENCE, PROBE_LABEL, GateState, gate
@@ -31,7 +32,7 @@ from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQues
 from bevel_tui.reachability.probe_pod import cluster_paths, services
 from bevel_tui.reachability.probe_pod.script import Question
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
@@ -138,6 +139,23 @@ class LiveReach:
             gateway_ips & {*map(normalize_address, lookup.addresses)}
             or aliases & {name.rstrip(".").lower() for name in names}
         )
+
+    async def try_gateway(
+        self, access: Access, endpoints: Sequence[Endpoint], addresses: Sequence[str]
+    ) -> dict[str, str]:
+        """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
+        probes = {**CONNECTIONS, **self._checks.probes, **self._checks.preliminary_probes}
+        failures: dict[str, str] = {}
+
+        async def ask(endpoint: Endpoint, address: str) -> None:
+            node = await self._open_interface(access, endpoint)
+            try:
+                await probes[endpoint.probe].ask(endpoint, replace(node.target, via=address), node.trust)
+            except ProbeError as error:
+                failures[endpoint.id] = f"{endpoint.url} at {address}: {error.words}"
+
+        await asyncio.gather(*(ask(endpoint, address) for endpoint in endpoints for address in addresses))
+        return failures
 
     async def makes_records(self, access: Access, step: DnsStep, gateway: AddressStep) -> CheckResult:
         """Check the external-dns that should create a domain's records. Raises ApiError."""

@@ -9,7 +9,7 @@ from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
-from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep
+from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 
 if TYPE_CHECKING:
     from bevel_tui.reachability.checks import Ready
@@ -55,6 +55,12 @@ class Reach(Protocol):
 
     async def leads(self, access: Access, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
         """Whether authoritative servers still resolve the domain to one of `addresses`; None if none can be queried."""
+        ...
+
+    async def try_gateway(
+        self, access: Access, endpoints: Sequence[Endpoint], addresses: Sequence[str]
+    ) -> dict[str, str]:
+        """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
         ...
 
     async def makes_records(self, access: Access, step: DnsStep, gateway: AddressStep) -> CheckResult:

@@ -15,6 +15,7 @@ from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.running.volumes import NodeVolume, plan_images, presume_mark, read_volumes
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
@@ -33,6 +34,8 @@ async def read_node_effects(run: Run, ctx: RunContext) -> list[Effect]:
     for step in (*changed, *removed):
         own_volumes = [volume for volume in volumes if volume.step is step]
         step_id, decision = step.id.removeprefix(PREFIX), ctx.decisions.get(step.id)
+        if decision is not None and _has_only_other_routes(step, former_steps.get(step_id), decision):
+            continue
         action = _name_action(decision, is_rebuilt=step_id in rebuilt_ids, has_volumes=bool(own_volumes))
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
         nodes.append(NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images))
@@ -62,6 +65,12 @@ def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
     """The Jobs that install or approve a chaincode have its role, too."""
     has_pods = any(item.ref.kind in ("StatefulSet", "Deployment") for item in step.expects)
     return has_pods and step.id.removeprefix(PREFIX) in roles
+
+
+def _has_only_other_routes(step: ReleaseStep, former: Step | None, decision: Decision) -> bool:
+    if not isinstance(former, ReleaseStep) or not decision.records or decision.corrections or former.earlier:
+        return False
+    return step.values == former.values and set(step.patches) ^ set(former.patches) == {NO_CHART_ROUTES}
 
 
 def _name_action(decision: Decision | None, *, is_rebuilt: bool, has_volumes: bool) -> NodeAction:

@@ -11,8 +11,9 @@ from bevel_tui.diagnosis.logs.log_lines import is_complaint, without_usage
 from bevel_tui.diagnosis.messages.quoted_message import read_complaint
 from bevel_tui.diagnosis.object_fields import containers, find_service_pods, has_balancer_address
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
-from bevel_tui.diagnosis.rules.dependencies import SERVICE_ROUTES, list_backend_services, list_route_hosts
+from bevel_tui.diagnosis.rules.dependencies import list_backend_services, list_route_hosts
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.gateways import ROUTE_KINDS
 from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace, has_ready_condition
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -69,7 +70,7 @@ def _list_routed_services(snapshot: ClusterSnapshot, hosts: Iterable[str]) -> li
     """The Services to which the cluster's gateway forwards these hosts."""
     if "services by host" not in snapshot.memo:
         index: dict[str, list[Object]] = {}
-        for kind in SERVICE_ROUTES:
+        for kind in ROUTE_KINDS:
             for route in snapshot.of(kind):
                 services = [snapshot.find("Service", *key.split("/", 1)) for key in list_backend_services(route, kind)]
                 for host in list_route_hosts(route, kind):

@@ -85,6 +85,7 @@ RULES: tuple[Rule, ...] = (
     services_and_gateways.report_unpublished_routes,
     services_and_gateways.report_foreign_routes,
     services_and_gateways.report_mapping_problems,
+    services_and_gateways.report_refused_routes,
     services_and_gateways.report_host_conflicts,
     services_and_gateways.report_missing_external_dns,
     services_and_gateways.report_rival_gateways,

@@ -23,6 +23,7 @@ from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.gateways import ROUTE_KINDS
 from bevel_tui.records.objects import (
     Object,
     find_condition,
@@ -32,13 +33,12 @@ from bevel_tui.records.objects import (
     get_spec,
     has_ready_condition,
 )
+from bevel_tui.records.routes import read_routes
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, PlannedStep, Snapshot
 
 #: apiserver: NewCallWebhookError. Logs may escape the quotation marks
 _FAILED_WEBHOOK = re.compile(r'failed calling webhook \\*"(?P<webhook>[^"\\]+)')
-#: kinds that lead a host to a Service
-SERVICE_ROUTES = ("Ingress", "Mapping", "TCPMapping")
-ROUTES = (*SERVICE_ROUTES, "Host")
+ROUTES = (*ROUTE_KINDS, "Host")
 #: kinds of cert-manager, from the certificate to the proof that the domain is ours
 RELATED = ("Certificate", "CertificateRequest", "Order", "Challenge")
 #: kinds that issue certificates
@@ -211,7 +211,7 @@ class Needs:
             class_name = get_spec(obj).get("storageClassName")
             if class_name:
                 yield Thing(thing.cluster, "StorageClass", "", str(class_name))
-        elif thing.kind in SERVICE_ROUTES:
+        elif thing.kind in ROUTE_KINDS:
             if class_name := get_spec(obj).get("ingressClassName"):
                 yield Thing(thing.cluster, "IngressClass", "", str(class_name))
             for service in list_backend_services(obj, thing.kind):
@@ -520,9 +520,10 @@ class Needs:
         cluster = self._clusters.get(endpoint.cluster)
         for listener in cluster.of("Listener") if cluster is not None else ():
             yield Thing(endpoint.cluster, "Listener", get_namespace(listener) or "", get_name(listener))
-        for kind in SERVICE_ROUTES:
+        for kind in ROUTE_KINDS:
             for route in cluster.of(kind) if cluster is not None else ():
-                if endpoint.host in list_route_hosts(route, kind):
+                has_port = kind == "TCPRoute" and any(each.port == endpoint.port for each in read_routes(kind, [route]))
+                if has_port or endpoint.host in list_route_hosts(route, kind):
                     yield Thing(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
 
     def _needs_of_domain(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
@@ -581,29 +582,12 @@ def is_address(host: str) -> bool:
 
 
 def list_route_hosts(route: Object, kind: str) -> list[str]:
-    """The host names of an Ingress or a Mapping, without ports."""
-    spec = get_spec(route)
-    if kind == "Ingress":
-        return [str(rule["host"]) for rule in spec.get("rules") or () if rule.get("host")]
-    return [str(spec[field]).partition(":")[0] for field in ("hostname", "host") if spec.get(field)]
+    """The host names in an object with routes, without ports."""
+    hosts = (each.host.partition(":")[0] for each in read_routes(kind, [route]))
+    return [host for host in dict.fromkeys(hosts) if host not in ("", "*")]
 
 
 def list_backend_services(route: Object, kind: str) -> Iterable[str]:
-    """The Services (``namespace/name``) to which a route leads."""
-    spec = get_spec(route)
-    here = get_namespace(route) or "default"
-    if kind == "Ingress":
-        entries = [spec.get("defaultBackend") or {}]
-        for rule in spec.get("rules") or ():
-            entries += [path.get("backend") or {} for path in (rule.get("http") or {}).get("paths") or ()]
-        return tuple(
-            dict.fromkeys(f"{here}/{entry['service'].get('name')}" for entry in entries if entry.get("service"))
-        )
-    target = str(spec.get("service") or "")
-    host = target.partition("://")[2] or target
-    parts = host.partition(":")[0].split(".")
-    if not parts[0]:
-        return (f"{here}/",) if target else ()
-    if len(parts) > 2 and parts[2] != "svc":  # a host or address outside the cluster
-        return ()
-    return (f"{parts[1] if len(parts) > 1 else here}/{parts[0]}",)
+    """The Services (``namespace/name``) to which an object with routes leads."""
+    backends = (each.backend for each in read_routes(kind, [route]))
+    return tuple(dict.fromkeys(f"{backend.namespace}/{backend.service}" for backend in backends if backend))

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
-from bevel_tui.diagnosis.rules.network_policies import matches_selector
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, RELEASE
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
+from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: by kind: the beginning of the names of a Prometheus' selectors, and what an organization lacks if it is not selected

@@ -17,6 +17,7 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
     has_ready_condition,
+    matches_selector,
 )
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -196,20 +197,3 @@ def _allows_dns(policy: Object) -> bool:
 
 def _restricts_ingress(policy: Object) -> bool:
     return "Ingress" in (get_spec(policy).get("policyTypes") or ("Ingress",))
-
-
-def matches_selector(selector: Mapping[str, Any], found: Mapping[str, str]) -> bool:
-    """Whether labels match a label selector (matchLabels and matchExpressions). An empty selector matches all."""
-    if not selects(selector.get("matchLabels") or {}, found):
-        return False
-    for rule in selector.get("matchExpressions") or ():
-        value, values = found.get(str(rule.get("key"))), rule.get("values") or ()
-        fits = {
-            "In": value in values,
-            "NotIn": value not in values,
-            "Exists": value is not None,
-            "DoesNotExist": value is None,
-        }.get(str(rule.get("operator")), False)
-        if not fits:
-            return False
-    return True

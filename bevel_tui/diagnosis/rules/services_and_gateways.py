@@ -24,6 +24,7 @@ from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.gateways import GATEWAY_API_ROUTES
 from bevel_tui.records.objects import (
     Object,
     find_condition,
@@ -36,6 +37,7 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
+from bevel_tui.records.routes import advise_listener, describe_refusal, read_routes
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a Service may have no endpoint, and a route no backend
@@ -325,6 +327,26 @@ def report_mapping_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iter
                     "Set a different port for each release in the preset.",
                     command=kubectl(None, "get tcpmappings -A"),
                     evidence=(f"host {key[1] or '(any)'}",),
+                )
+
+
+def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report GW-REFUSED and GW-BACKEND for routes of the Gateway API."""
+    for kind in GATEWAY_API_ROUTES:
+        for obj in snapshot.of(kind):
+            route = next(read_routes(kind, [obj]), None)
+            if route is None or age(snapshot, obj["metadata"].get("creationTimestamp")) < _ROUTE:
+                continue
+            yield from _report_missing_backends(snapshot, pending, obj, kind, "GW-BACKEND")
+            if refusal := describe_refusal(obj):
+                yield make_finding(
+                    "GW-REFUSED",
+                    snapshot,
+                    kind,
+                    obj,
+                    f"Gateway {route.gateway} has not accepted {kind} {get_name(obj)}: {refusal.rstrip('.')}.",
+                    advise_listener(route),
+                    command=kubectl(get_namespace(obj), f"describe {kind.lower()} {get_name(obj)}"),
                 )
 
 

@@ -99,6 +99,9 @@ def _write_env(writing: Writing) -> dict[str, Any]:
     if network.gateway.edition != "emissary":
         writing.lose(("gateway", "edition"), "Bevel's playbooks always install Edge Stack")
     record = PLATFORMS[network.platform.type]
+    if record.has_own_routes(network.gateway.type):
+        env["proxy"] = record.gateway
+        writing.lose(("gateway", "type"), f"Bevel's charts have routes only for {record.gateway}")
     if not record.ports_per_chart:
         if network.gateway.p2p_ports != DEFAULT_PORTS:
             writing.lose(("gateway", "p2p_ports"), f"{record.title} needs none")

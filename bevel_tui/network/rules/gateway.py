@@ -8,10 +8,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records import address_names
+from bevel_tui.records.gateways import GATEWAYS
 from bevel_tui.records.preset_problem import Problem, error, warning
 
-#: ports that Ambassador uses itself: HTTP(S) outside and inside the pod, health, diagnostics
-TAKEN_PORTS = frozenset({80, 443, 8005, 8006, 8080, 8443, 8877, 8878})
 #: Kubernetes' default range of node ports
 NODE_PORTS = range(30000, 32768)
 
@@ -35,17 +34,15 @@ NO_ZONES = {
 
 
 def check_gateway_support(network: Network) -> Iterator[Problem]:
-    """Combinations of platform and gateway that the charts support."""
+    """The gateway must carry the platform's protocols, or be that of its charts."""
     gateway, served = network.gateway.type, platform(network.platform.type)
-    if gateway in ("none", served.gateway):
+    possible = served.list_gateways()
+    if gateway in ("none", *possible):
         return
-    if gateway == "istio":
-        reason = f"Bevel's charts do not support Istio; use {served.gateway}"
-    elif served.gateway_reason:
-        reason = served.gateway_reason
-    else:
-        within = "" if served.nodes_by_address else ", or `none` within a single cluster"
-        reason = f"Bevel's charts for {served.title} support {served.gateway.capitalize()} only; use {served.gateway}{within}"
+    within = "" if served.nodes_by_address else ", or `none` within a single cluster"
+    reason = f"there are no routes of {GATEWAYS[gateway].title} for {served.title}; use {' or '.join(possible)}{within}"
+    if gateway == "istio" and "gateway-api" in possible:
+        reason = "use gateway-api, with a Gateway that Istio serves"
     yield error("gateway-platform", ("gateway", "type"), f"{gateway} does not work with {served.name}: {reason}")
 
 
@@ -117,11 +114,19 @@ def check_domain_zones(network: Network) -> Iterator[Problem]:
 
 
 def check_existing_gateway(network: Network) -> Iterator[Problem]:
-    """The field `check_existing_gateway` needs a gateway type, and its class needs haproxy."""
+    """The field `existing_gateway` names what the gateway's type has: a Gateway, or a Service and maybe a class."""
+    is_attached = network.gateway.type == "gateway-api"
+    needed, unused = ("name", "service") if is_attached else ("service", "name")
     for i, cluster in enumerate(network.clusters):
-        if cluster.existing_gateway is None:
-            continue
         path = ("clusters", i, "existing_gateway")
+        if cluster.existing_gateway is None:
+            if is_attached and any(each.managed and each.cluster == cluster.name for each in network.organizations):
+                text = f"name the Gateway of cluster {cluster.name}: existing_gateway: {{namespace: ..., name: ...}}"
+                yield error("existing-gateway-name", path, text)
+            continue
+        if getattr(cluster.existing_gateway, needed) is None or getattr(cluster.existing_gateway, unused) is not None:
+            text = f"with gateway.type {network.gateway.type}, `{needed}` names the gateway, and `{unused}` is not used"
+            yield error("existing-gateway-name", (*path, needed), text)
         if network.gateway.type == "none":
             yield error(
                 "existing-gateway-none",
@@ -134,12 +139,33 @@ def check_existing_gateway(network: Network) -> Iterator[Problem]:
                 (*path, "ingress_class"),
                 f"only haproxy uses IngressClasses; {network.gateway.type} does not",
             )
-        if network.gateway.type != "none" and network.dns_mode(cluster) == "external-dns":
+        if GATEWAYS[network.gateway.type].is_installable and network.dns_mode(cluster) == "external-dns":
             yield warning(
                 "external-dns-existing",
                 path,
                 "external-dns reads an annotation on the gateway's Service; bevel-tui will add the annotation to this existing Service",
             )
+
+
+def check_own_routes(network: Network) -> Iterator[Problem]:
+    """Settings that the routes of bevel-tui, or a Gateway of another owner, cannot honour."""
+    served = platform(network.platform.type)
+    if not served.has_own_routes(network.gateway.type):
+        return
+    for organization in network.organizations:
+        if organization.state == "existing":
+            text = f"{organization.name} is adopted, so it keeps the routes of Bevel's charts; use {served.gateway}"
+            yield error("gateway-setting", ("gateway", "type"), text)
+    if network.exposure.source_ranges and any(cluster.existing_gateway for cluster in network.clusters):
+        text = "bevel-tui does not change an existing gateway; remove this field, and ask its owner to restrict the sources"
+        yield error("gateway-setting", ("exposure", "source_ranges"), text)
+    clusters = [organization.cluster for organization in network.organizations]
+    if network.gateway.type == "gateway-api" and network.exposure.rpc == "token" and len(set(clusters)) < len(clusters):
+        text = (
+            "a Gateway has one certificate for a domain, but each organization has its own; with a token, run one "
+            "organization in each cluster, or set gateway.type to haproxy"
+        )
+        yield error("gateway-setting", ("exposure", "rpc"), text)
 
 
 def check_edition(network: Network) -> Iterator[Problem]:
@@ -180,13 +206,11 @@ def check_p2p_ports(network: Network) -> Iterator[Problem]:
             "use a range such as 30010-30050",
         )
         return
-    if network.gateway.type != "ambassador" and not nodes:
+    if (network.gateway.type == "none" and not nodes) or not platform(network.platform.type).ports_per_chart:
         return
-    ambassador_ports = sorted(TAKEN_PORTS.intersection(ports))
-    if ambassador_ports:
-        yield error(
-            "p2p-taken", path, f"Ambassador uses {', '.join(map(str, ambassador_ports))} itself; choose another range"
-        )
+    facts = GATEWAYS[network.gateway.type]
+    if taken := sorted(facts.taken_ports.intersection(ports)):
+        yield error("p2p-taken", path, f"{facts.title} uses {', '.join(map(str, taken))} itself; choose another range")
     for cluster, count in names_and_ports.p2p_needed(network).items():
         if count > len(ports):
             yield error(
@@ -203,6 +227,7 @@ RULES = (
     check_domains,
     check_domain_zones,
     check_existing_gateway,
+    check_own_routes,
     check_edition,
     check_p2p_ports,
 )

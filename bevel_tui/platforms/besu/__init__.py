@@ -69,6 +69,7 @@ PLATFORM = Platform(
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
     narrows_rpc=True,
+    protocols=frozenset({"tcp", "http", "https", "ws", "wss"}),
     keeps_ports=True,
     derived_config_maps=DerivedConfigMaps(find_keys, derive_address),
     ports_per_chart={"besu-node": 1},

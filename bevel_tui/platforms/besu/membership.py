@@ -105,7 +105,7 @@ class _Round:
 
     def _name_host(self, organization: Organization, node: NamedRelease) -> str:
         """The host in a node's enode. [besu-node/templates/_helpers.tpl]"""
-        if self.network.gateway.type == "ambassador":
+        if self.network.gateway.type != "none":
             return f"{node.name}.{domain_of(self.network, organization)}"
         name = full_name(node.chart, node.name)
         return f"{name}-0.{name}.{namespace_of(self.network, organization)}.svc.cluster.local"
@@ -184,7 +184,7 @@ class _Round:
         own_announcement = (self._identify(organization, f"announce-{self.subject}"),) if is_source else ()
         # Besu resolves the name of a peer once
         names = tuple(host for source in others for host in self._map_hosts(source).values())
-        is_exposed = self.network.gateway.type == "ambassador"
+        is_exposed = self.network.gateway.type != "none"
         return _finish(
             replace(
                 step,

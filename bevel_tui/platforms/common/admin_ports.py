@@ -9,15 +9,15 @@ from bevel_tui.records.objects import get_name, get_spec
 
 
 def find_admin_ports(objects: NamespaceObjects, ports: Mapping[int, str]) -> Iterator[Exposure]:
-    """The routes of Emissary, load balancers and node ports that lead to one of `ports` (port of a Service -> its purpose).
+    """The routes, load balancers and node ports that lead to one of `ports` (port of a Service -> its purpose).
 
     bevel-tui creates none of them, so `close` does not remove them.
     """
     evidence = []
-    for route in objects.of("Mapping", "TCPMapping"):
-        port = str(get_spec(route).get("service", "")).rpartition(":")[2]
-        if port.isdigit() and int(port) in ports:
-            evidence.append(f"route {get_name(route)} leads to {ports[int(port)]} (port {port})")
+    for route in objects.routes:
+        port = route.backend.port if route.backend else None
+        if isinstance(port, int) and port in ports:
+            evidence.append(f"route {get_name(route.object)} leads to {ports[port]} (port {port})")
     for service in objects.of("Service"):
         spec = get_spec(service)
         if spec.get("type") in ("LoadBalancer", "NodePort"):

@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.records.gateways import ROUTE_KINDS
 from bevel_tui.records.objects import Object, get_name, get_pod_spec
+from bevel_tui.records.routes import Route, read_routes
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +30,11 @@ class NamespaceObjects:
     def find(self, kind: str, name: str) -> Object | None:
         """One object, or None."""
         return next((obj for obj in self.of(kind) if get_name(obj) == name), None)
+
+    @property
+    def routes(self) -> list[Route]:
+        """The routes of all gateways."""
+        return [route for kind in ROUTE_KINDS for route in read_routes(kind, self.of(kind))]
 
     @property
     def workloads(self) -> list[Object]:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.records.fields import Model
+from bevel_tui.records.gateways import GATEWAYS
 from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, PlatformSettings
 
 if TYPE_CHECKING:
@@ -104,9 +105,9 @@ class Platform(PlatformNaming):
     subjects: bool = False
     """Whether certificates contain the X.509 subject of their organization."""
     gateway: str = "ambassador"
-    """The gateway that its charts support."""
-    gateway_reason: str | None = None
-    """The reason why the other gateway is not supported. Default: the charts have routes only for `gateway`."""
+    """The gateway whose routes its charts contain."""
+    protocols: frozenset[str] = frozenset()
+    """The values of `Endpoint.protocol` that another gateway must carry. Empty: only the charts' routes work."""
     nodes_by_address: bool = False
     """Whether nodes find each other by a fixed IPv4 address (and by node ports without a gateway) instead of DNS
     names."""
@@ -168,6 +169,14 @@ class Platform(PlatformNaming):
     def rules(self) -> Rules:
         """Module `rules`."""
         return cast("Rules", import_once(self.modules["rules"]))
+
+    def has_own_routes(self, gateway: str) -> bool:
+        """Whether a gateway serves the platform with routes of bevel-tui, in place of those in its charts."""
+        return gateway != self.gateway and bool(self.protocols) and self.protocols <= GATEWAYS[gateway].protocols
+
+    def list_gateways(self) -> list[str]:
+        """The gateways that can serve the platform, the recommended one first."""
+        return [name for name in GATEWAYS if name == self.gateway or self.has_own_routes(name)]
 
     def planner(self) -> Planner:
         """Module `planner`."""

@@ -37,7 +37,7 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
     if secret != "tls-tls-certs":  # noqa: S105 - a Secret's name
         return None
     domain = domain_of(network, organization)
-    if network.gateway.type != "ambassador" or domain is None:
+    if network.gateway.type == "none" or domain is None:
         return _TLS
     managers = [release for release in releases(network, organization) if has_tessera(network, release)]
     return replace(_TLS, names=tuple(f"{release.name}.{domain}" for release in managers))

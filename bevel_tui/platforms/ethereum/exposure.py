@@ -21,6 +21,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Ta
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object, get_name, get_pod_spec, get_spec
+from bevel_tui.records.routes import Route
 from bevel_tui.records.steps import Endpoint
 
 #: methods that only read, from the APIs for administration, votes and accounts of both programs
@@ -60,7 +61,7 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
 
 def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Exposure]:
     """See `Checks.find_exposures`."""
-    routes = tuple(line for route in objects.of("Mapping", "TCPMapping") for line in _describe_route(route, objects))
+    routes = tuple(line for route in objects.routes for line in _describe_route(route, objects))
     if routes:
         yield Exposure("exposure-admin-port", "its routes lead to more than reading and sending", routes)
     if read_settings(network).account_password is None and (databases := _list_databases(objects)):
@@ -72,12 +73,15 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
     yield from find_secret_readers(objects)
 
 
-def _describe_route(route: Object, objects: NamespaceObjects) -> Iterator[str]:
+def _describe_route(route: Route, objects: NamespaceObjects) -> Iterator[str]:
     """One line for each thing beyond reading and sending that a route leads to."""
-    match = re.fullmatch(r"(?:\w+://)?([^.:]+)[^:]*:(\d+)", str(get_spec(route).get("service")))
-    if match is None or (workload := objects.find("StatefulSet", match[1])) is None:
+    backend = route.backend
+    if backend is None or (workload := objects.find("StatefulSet", backend.service)) is None:
         return
-    start, port = f"{get_name(route)} leads to", int(match[2])
+    service_ports = get_spec(objects.find("Service", backend.service) or {}).get("ports") or ()
+    numbers = {entry.get("name"): int(entry["port"]) for entry in service_ports}
+    port = backend.port if isinstance(backend.port, int) else numbers.get(backend.port, 0)
+    start = f"{get_name(route.object)} leads to"
     if port in _TESSERA_PORTS:
         yield f"{start} {_TESSERA_PORTS[port]}"
     elif port == ADMINISTRATION_PORT:

@@ -51,13 +51,13 @@ def releases_of(
 
 def choose_rpc_access(network: Network, organization: Organization) -> Literal["public", "token", "none"]:
     """Who can use an organization's JSON-RPC from outside its cluster. Adopted organizations keep their routes."""
-    if network.gateway.type != "ambassador":
+    if network.gateway.type == "none":
         return "none"
     return network.exposure.rpc if organization.state == "new" else "public"
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:
-    """The hosts of a Besu or GoQuorum node behind Ambassador. Empty without a domain."""
+    """The hosts of a Besu or GoQuorum node behind a gateway. Empty without a domain."""
     domain = domain_of(network, organization)
     if release.chart not in NODE_CHARTS or domain is None:
         return ()
@@ -97,7 +97,7 @@ def enode_addresses(
     full = full_name("besu-node", release.name)
     is_in_genesis = release.role == "validator" and not is_joining(network, organization)
     first = (f"besu-node-{release.name}.{namespace}:30303?discport=0",) if is_in_genesis else ()
-    if network.gateway.type == "ambassador":
+    if network.gateway.type != "none":
         domain = domain_of(network, organization) or ""
         port = ports[organization.cluster, namespace, release.name]
         return (*first, f"{release.name}.{domain}:{port}?discport=0")

@@ -45,16 +45,7 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.patches import Row, select_patches
 from bevel_tui.records.pod_behaviour import ChartBehaviour
-from bevel_tui.records.steps import (
-    EarlierForm,
-    Endpoint,
-    HandoffStep,
-    ObjectRef,
-    Produced,
-    ReleaseStep,
-    Step,
-    StepNeed,
-)
+from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, Produced, ReleaseStep, Step, StepNeed
 
 Ports = Mapping[tuple[str, str, str], int]
 
@@ -178,7 +169,7 @@ class EthereumPlanner(ABC):
     @property
     def exposed(self) -> bool:
         """Whether nodes are behind a gateway."""
-        return self.network.gateway.type == "ambassador"
+        return self.network.gateway.type != "none"
 
     def suffix(self, organization: Organization) -> str:
         """global.proxy.externalUrlSuffix: the domain behind a gateway, or else the cluster's own."""
@@ -413,7 +404,8 @@ class EthereumPlanner(ABC):
         """All values of a node's release."""
         network = self.network
         privacy = has_tessera(network, release)
-        proxy: dict[str, Any] = {"provider": network.gateway.type, "externalUrlSuffix": self.suffix(organization)}
+        provider = "ambassador" if self.exposed else "none"  # the charts' only switch for public addresses
+        proxy: dict[str, Any] = {"provider": provider, "externalUrlSuffix": self.suffix(organization)}
         if self.exposed:
             proxy["p2p"] = self.ports[organization.cluster, namespace_of(network, organization), release.name]
             if privacy:

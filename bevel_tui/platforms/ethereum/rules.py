@@ -12,6 +12,7 @@ from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.records.gateways import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import Problem, error, warning
 
@@ -84,6 +85,9 @@ def transaction_manager(network: Network) -> Iterator[Problem]:
     platform = network.platform
     if not isinstance(platform, Besu | Quorum) or platform.transaction_manager == "none":
         return
+    if GATEWAYS[network.gateway.type].protocols:
+        text = "Tessera needs a gateway that opens a second TLS connection to it; set gateway.type to ambassador"
+        yield error("gateway-setting", ("platform", "transaction_manager"), text)
     if network.gateway.type == "ambassador" and network.vault is None:
         yield error(
             "tessera-vault",

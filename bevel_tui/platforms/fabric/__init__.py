@@ -44,8 +44,7 @@ PLATFORM = Platform(
     pod_defaults=POD_DEFAULTS,
     job_images=lambda network: (choose_tools_image(network), choose_ca_image(network)),
     gateway="haproxy",
-    gateway_reason="Bevel's charts for Hyperledger Fabric support only HAProxy, which passes TLS through to the nodes; "
-    "use haproxy, or use none for a single cluster",
+    protocols=frozenset({"tls", "http"}),
     vault_ca=True,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common import certificate_names, organizations
 from bevel_tui.platforms.fabric import chaincode_rules, names
-from bevel_tui.platforms.fabric.settings import Channel, Fabric
+from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
@@ -216,7 +216,18 @@ def check_ca_names(network: Network) -> Iterator[Problem]:
     yield from certificate_names.check_common_names(network, authority)
 
 
+def check_console_route(network: Network) -> Iterator[Problem]:
+    """The console has no certificate of its own, and uses that of HAProxy Ingress."""
+    if network.gateway.type != "gateway-api":
+        return
+    for index, organization in enumerate(network.organizations):
+        if organization.nodes("fabric", FabricRoles).console:
+            text = "the console has no certificate for a listener of the Gateway; remove it, or set gateway.type to haproxy"
+            yield error("gateway-setting", ("organizations", index, "fabric", "console"), text)
+
+
 RULES = (
+    check_console_route,
     names_fit,
     msp_is_a_word,
     check_ca_names,

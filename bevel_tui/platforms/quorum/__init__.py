@@ -54,6 +54,7 @@ PLATFORM = Platform(
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
     narrows_rpc=True,
+    protocols=frozenset({"tcp", "http", "https", "ws", "wss"}),
     keeps_ports=True,
     ports_per_chart={"quorum-node": 1},
 )

@@ -14,20 +14,10 @@ from bevel_tui.reachability.check_kind import Verdict
 from bevel_tui.reachability.dns_records import normalize_address
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import Certificate
-from bevel_tui.reachability.routes.objects import (
-    Backend,
-    Edge,
-    Route,
-    class_of,
-    covers_host,
-    host_of,
-    ingress_routes,
-    mapping_routes,
-    object_name,
-    secret_of,
-    tcp_routes,
-)
+from bevel_tui.reachability.routes.objects import Edge, host_of, object_name, secret_of
+from bevel_tui.records.gateways import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.steps import Endpoint
 
 
@@ -44,73 +34,47 @@ class Judge:
     def route(self, endpoint: Endpoint) -> Verdict | None:
         """Whether an object routes the endpoint to the planned Service. None: no access."""
         planned = Backend.planned(endpoint.service)
-        if self.edge.gateway == "haproxy":
-            return self._check_ingress(endpoint, planned)
-        return (
-            self._check_tcp_route(endpoint, planned)
-            if endpoint.protocol == "tcp"
-            else self._check_mapping(endpoint, planned)
-        )
+        is_tcp, kinds = endpoint.protocol == "tcp", list(GATEWAYS[self.edge.gateway].route_kinds)
+        if is_tcp:
+            routes = [route for route in self.edge.routes if route.is_tcp and route.port == endpoint.port]
+        else:
+            routes = [route for route in self.edge.routes if route.serves(endpoint.host)]
+        kinds = [routes[0].kind] if routes else kinds
+        run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
 
-    def _check_ingress(self, endpoint: Endpoint, planned: Backend) -> Verdict | None:
-        if self.edge.of("Ingress") is None:
-            return None
-        host, needs_passthrough = endpoint.host, endpoint.protocol == "tls"
-        routes = list(ingress_routes(self.edge, host))
-        run = f"{self._kubectl} -n {planned.namespace} get ingress"
+        def fail(code: str, summary: str, remedy: str = _redeploy_remedy(endpoint)) -> Verdict:
+            return _failed_verdict(code, summary, _route_lines(routes), remedy, run)
+
         if not routes:
-            return _failed_verdict(
-                "route-missing", f"no Ingress matches the host {host}", (), _redeploy_remedy(endpoint), run
-            )
-        ours = [route for route in routes if class_of(route.object) == self.edge.ingress_class]
+            if any(self.edge.of(kind) is None for kind in kinds):
+                return None
+            wanted = f"uses port {endpoint.port}" if is_tcp else f"matches the host {endpoint.host}"
+            return fail("route-missing", f"no {' or '.join(kinds)} {wanted}")
+        ours = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
         if not ours:
-            summary = f"{routes[0].words} has the class {class_of(routes[0].object)}, but the gateway serves {self.edge.ingress_class}"
-            return _failed_verdict("route-class", summary, _route_lines(routes), _redeploy_remedy(endpoint), run)
-        right = [route for route in ours if route.passthrough == needs_passthrough]
+            return fail(
+                "route-class", f"{routes[0].words} is for {routes[0].gateway}, but the gateway is {self.edge.name}"
+            )
+        right = [route for route in ours if is_tcp or route.passthrough == (endpoint.protocol == "tls")]
         if not right:
             problem = (
-                "does not pass TLS through"
-                if needs_passthrough
-                else "passes TLS through, but the component uses plain HTTP"
+                "passes TLS through, but the component uses plain HTTP"
+                if ours[0].passthrough
+                else "does not pass TLS through"
             )
-            summary = f"{ours[0].words} {problem}"
-            return _failed_verdict("route-passthrough", summary, _route_lines(ours), _redeploy_remedy(endpoint), run)
-        return self._check_backend(endpoint, planned, right, run)
-
-    def _check_mapping(self, endpoint: Endpoint, planned: Backend) -> Verdict | None:
-        if self.edge.of("Mapping") is None:
-            return None
-        routes = list(mapping_routes(self.edge, endpoint.host))
-        run = f"{self._kubectl} -n {planned.namespace} get mapping"
-        if not routes:
-            return _failed_verdict(
-                "route-missing", f"no Mapping matches the host {endpoint.host}", (), _redeploy_remedy(endpoint), run
-            )
-        verdict = self._check_backend(endpoint, planned, routes, run)
-        if verdict.passed and endpoint.probe == "ws":
-            upgrades = [r for r in routes if "websocket" in (get_spec(r.object).get("allow_upgrade") or ())]
-            if not upgrades:
-                summary = f"{routes[0].words} does not allow WebSocket upgrades (allow_upgrade)"
-                return _failed_verdict(
-                    "route-no-upgrade", summary, _route_lines(routes), _redeploy_remedy(endpoint), run
-                )
-        return verdict
-
-    def _check_tcp_route(self, endpoint: Endpoint, planned: Backend) -> Verdict | None:
-        if self.edge.of("TCPMapping") is None:
-            return None
-        port = endpoint.port
-        routes = list(tcp_routes(self.edge, port))
-        run = f"{self._kubectl} get tcpmapping -A"
-        if not routes:
-            return _failed_verdict(
-                "route-missing", f"no TCPMapping uses port {port}", (), _redeploy_remedy(endpoint), run
-            )
-        if len({str(route.backend) for route in routes}) > 1:
-            summary = f"port {port} is used by {' and by '.join(route.words for route in routes)}"
+            return fail("route-passthrough", f"{ours[0].words} {problem}")
+        if is_tcp and len({route.backend for route in right}) > 1:
             remedy = "Set a different port for one of the nodes (p2p port in the preset), or remove the outdated route."
-            return _failed_verdict("route-twice", summary, _route_lines(routes), remedy, run)
-        return self._check_backend(endpoint, planned, routes, run)
+            return fail(
+                "route-twice", f"port {endpoint.port} is used by {' and by '.join(r.words for r in right)}", remedy
+            )
+        refusals = [describe_refusal(route.object) for route in right if route.kind in GATEWAY_API_ROUTES]
+        if refusals and all(refusals):
+            return fail("route-refused", f"{right[0].words} is not accepted: {refusals[0]}", advise_listener(right[0]))
+        verdict = self._check_backend(endpoint, planned, right, run)
+        if verdict.passed and endpoint.probe == "ws" and not any(route.allows_websocket for route in right):
+            return fail("route-no-upgrade", f"{right[0].words} does not allow WebSocket upgrades (allow_upgrade)")
+        return verdict
 
     def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> Verdict:
         for route in routes:
@@ -252,12 +216,12 @@ class Judge:
         """Whether an Ingress' status has the gateway's address, because external-dns uses it. None: no Ingress has an
         address."""
         addresses_by_route: dict[str, list[str]] = {}
-        for route in ingress_routes(self.edge, endpoint.host):
+        for route in (route for route in self.edge.routes if route.serves(endpoint.host)):
             entries = (get_status(route.object).get("loadBalancer") or {}).get("ingress") or ()
             stated_addresses = [
                 str(stated_address) for entry in entries if (stated_address := entry.get("ip") or entry.get("hostname"))
             ]
-            if stated_addresses and class_of(route.object) == self.edge.ingress_class:
+            if stated_addresses and route.gateway == self.edge.name:
                 addresses_by_route[route.words] = stated_addresses
         if not addresses_by_route:
             return None

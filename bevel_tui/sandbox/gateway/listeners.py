@@ -70,8 +70,12 @@ def default_pair(name: str) -> tuple[bytes, bytes]:
 
 log = logging.getLogger(__name__)
 
-_KINDS = ("Service", "EndpointSlice", "Pod", "Listener")
-_DEFAULT_NAMES = {"haproxy": "Kubernetes Ingress Controller Fake Certificate", "ambassador": "ambassador-self-signed"}
+_KINDS = ("Service", "EndpointSlice", "Pod", "Listener", "Ingress", "Gateway")
+_DEFAULT_NAMES = {
+    "haproxy": "Kubernetes Ingress Controller Fake Certificate",
+    "ambassador": "ambassador-self-signed",
+    "gateway-api": "default certificate",
+}
 Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 
 
@@ -140,10 +144,10 @@ class Gateways:
         try:
             if door.kind == "node":
                 await self._forward_connection(site, routes.node_target(site.view, door.target), connection)
-            elif door.kind == "haproxy":
-                await self._serve_haproxy(site, door, connection)
-            else:
+            elif door.kind == "ambassador":
                 await self._serve_ambassador(site, door, connection)
+            else:
+                await self._serve_routes(site, door, connection)
         except (OSError, ValueError, Unreachable) as error:
             log.debug("%s: %s", door, error)
             connection.close()
@@ -154,10 +158,13 @@ class Gateways:
             log.exception("%s", door)
             connection.close()
 
-    # ------------------------------------------------------------ HAProxy Ingress
+    # ------------------------------------------------------------ HAProxy Ingress and Gateways
 
-    async def _serve_haproxy(self, site: Site, door: Door, connection: socket.socket) -> None:
-        handler = partial(self._haproxy_http, site, door)
+    async def _serve_routes(self, site: Site, door: Door, connection: socket.socket) -> None:
+        handler = partial(self._route_request, site, door)
+        if door.target not in (80, 443):
+            await self._forward_connection(site, routes.find_stream_target(site.view, door), connection)
+            return
         if door.target == 80:
             await self._serve_http(connection, handler)
             return
@@ -166,16 +173,16 @@ class Gateways:
             connection.close()
             return
         name = server_name(first) or ""
-        target = routes.ingress_target(site.view, door.ingress_class, name, "/", passthrough=True) if name else None
+        target = routes.find_stream_target(site.view, door, name)
         if target is not None:
             await self._serve_component(connection, self._find_component(site, target))
             return
-        pair = routes.ingress_certificate(site.view, door.ingress_class, name)
+        pair = routes.find_served_pair(site.view, door, name)
         await self._serve_http(connection, handler, self._server_context(pair, door))
 
-    async def _haproxy_http(self, site: Site, door: Door, request: web.BaseRequest) -> web.StreamResponse:
+    async def _route_request(self, site: Site, door: Door, request: web.BaseRequest) -> web.StreamResponse:
         host = request.host.partition(":")[0]
-        target = routes.ingress_target(site.view, door.ingress_class, host, request.path, passthrough=False)
+        target = routes.find_http_target(site.view, door, host, request.path)
         if target is None:
             return web.Response(status=404, text="default backend - 404")
         try:
@@ -313,8 +320,8 @@ class Gateways:
             if (door.address, door.port) != (address, port):
                 continue
             view = self.world.sites[name].view
-            if door.kind == "haproxy":
-                target = routes.ingress_target(view, door.ingress_class, host, "/", passthrough=True) if host else None
+            if door.kind not in ("node", "ambassador"):
+                target = routes.find_stream_target(view, door, host)
             else:
                 target = (routes.node_target if door.kind == "node" else routes.tcp_target)(view, door.target)
             with contextlib.suppress(Unreachable):

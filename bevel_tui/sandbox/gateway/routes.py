@@ -1,6 +1,6 @@
-"""A gateway's routes, read from the cluster's current Ingress and Ambassador objects. Pure.
+"""A gateway's routes, read from the cluster's current objects. Pure.
 
-HAProxy Ingress uses the rules of its class, with passthrough by SNI if the annotation requires it, and otherwise HTTP
+HAProxy Ingress and a Gateway use the routes that name them: TCP by port, passthrough by SNI, and otherwise HTTP
 by Host header. In Ambassador (Emissary-ingress, Edge Stack), Listeners open ports, Hosts select certificates and the
 handling of plain HTTP, Mappings route by Host header and prefix, and TCPMappings by port. Node ports need no gateway,
 because every node of a cluster opens them (Indy without a gateway).
@@ -13,15 +13,17 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from bevel_tui.records.objects import MutableObject, Object, get_annotations, get_labels, get_status
+from bevel_tui.records.gateways import GATEWAY_API_ROUTES, GATEWAYS
+from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
+from bevel_tui.records.routes import Route, covers_host, read_routes
+from bevel_tui.sandbox.gateway.controller import find_certificate, judge_route
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import View
 
 Kind = Literal["haproxy", "ambassador"]
-DoorKind = Literal["haproxy", "ambassador", "node"]
-PASSTHROUGH = ("ingress.kubernetes.io/ssl-passthrough", "haproxy-ingress.github.io/ssl-passthrough")
+DoorKind = Literal["haproxy", "ambassador", "gateway-api", "node"]
 #: for a Mapping without timeout_ms
 _DEFAULT_TIMEOUT_MS = 3000
 _WORDS: tuple[tuple[str, Kind], ...] = (
@@ -59,7 +61,8 @@ class Door:
     port: int
     kind: DoorKind
     target: int
-    ingress_class: str = "haproxy"
+    #: the `Route.gateway` of its routes
+    name: str = "haproxy"
 
 
 def controller_kind(pod: Object) -> Kind | None:
@@ -76,6 +79,11 @@ def controller_kind(pod: Object) -> Kind | None:
 def find_doors(site: Site) -> list[Door]:
     """All open ports: those of LoadBalancer Services with an address and a Ready controller, and node ports."""
     open_doors = node_doors(site)
+    for gateway in site.view.all("Gateway"):
+        name = f"{gateway['metadata']['namespace']}/{gateway['metadata']['name']}"
+        ports = {listener["port"] for listener in gateway["spec"]["listeners"]}
+        for entry in get_status(gateway).get("addresses") or ():
+            open_doors += [Door(entry["value"], port, "gateway-api", port, name) for port in ports]
     for service in site.view.all("Service"):
         if service["spec"].get("type") != "LoadBalancer" or service["metadata"].get("deletionTimestamp"):
             continue
@@ -134,7 +142,9 @@ def gateway_services(site: Site, kind: str) -> list[MutableObject]:
 
 
 def _is_listening(view: View, kind: Kind, port: int) -> bool:
-    return port in {80, 443} if kind == "haproxy" else find_listener(view, port) is not None
+    if kind == "ambassador":
+        return find_listener(view, port) is not None
+    return port in {80, 443} or any(route.port == port for route in read_routes("Ingress", view.all("Ingress")))
 
 
 def _ingress_class(pod: Object) -> str:
@@ -145,48 +155,50 @@ def _ingress_class(pod: Object) -> str:
     return "haproxy"
 
 
-# ---------------------------------------------------------------- HAProxy Ingress
+# ---------------------------------------------------------------- HAProxy Ingress and Gateways
 
 
-def _find_ingresses(view: View, ingress_class: str) -> list[MutableObject]:
+def _list_routes(view: View, door: Door) -> list[Route]:
     return [
-        ingress
-        for ingress in view.all("Ingress")
-        if (ingress["spec"].get("ingressClassName") or get_annotations(ingress).get("kubernetes.io/ingress.class"))
-        == ingress_class
+        route
+        for kind in GATEWAYS[door.kind].route_kinds
+        for route in read_routes(kind, view.all(kind))
+        if route.gateway == door.name and door.target in ((route.port,) if route.port else (80, 443))
+        if kind not in GATEWAY_API_ROUTES or judge_route(view, route) == "Accepted"
     ]
 
 
-def _passes_through(ingress: Object) -> bool:
-    annotations = get_annotations(ingress)
-    return any(annotations.get(key) == "true" for key in PASSTHROUGH)
+def _make_target(route: Route | None) -> Target | None:
+    backend = route.backend if route else None
+    return Target(backend.namespace, backend.service, backend.port) if backend else None
 
 
-def ingress_target(view: View, ingress_class: str, host: str, path: str, *, passthrough: bool) -> Target | None:
-    """The backend for a host and path, from the Ingresses with TLS passthrough or from those without."""
-    best: tuple[int, Target] | None = None
-    for ingress in _find_ingresses(view, ingress_class):
-        if _passes_through(ingress) != passthrough:
-            continue
-        for rule in ingress["spec"].get("rules") or ():
-            if not host_matches(rule.get("host") or "*", host):
-                continue
-            for entry in (rule.get("http") or {}).get("paths") or ():
-                prefix = entry.get("path") or "/"
-                service = (entry.get("backend") or {}).get("service")
-                fits = path == prefix if entry.get("pathType") == "Exact" else path.startswith(prefix)
-                if service and (passthrough or fits) and (best is None or len(prefix) > best[0]):
-                    port = service["port"].get("number") or service["port"].get("name")
-                    best = (len(prefix), Target(ingress["metadata"]["namespace"], service["name"], port))
-    return best[1] if best else None
+def find_stream_target(view: View, door: Door, server_name: str = "") -> Target | None:
+    """The backend that gets a connection unchanged: by its port, or by its TLS server name."""
+    routes = (
+        each
+        for each in _list_routes(view, door)
+        if each.is_tcp or (each.passthrough and server_name and each.serves(server_name))
+    )
+    return _make_target(next(routes, None))
 
 
-def ingress_certificate(view: View, ingress_class: str, host: str) -> tuple[bytes, bytes] | None:
-    """Certificate and key for a host, from the tls section of an Ingress."""
-    for ingress in _find_ingresses(view, ingress_class):
-        for entry in ingress["spec"].get("tls") or ():
-            if any(host_matches(name, host) for name in entry.get("hosts") or ()) and entry.get("secretName"):
-                return secret_pair(view, ingress["metadata"]["namespace"], entry["secretName"])
+def find_http_target(view: View, door: Door, host: str, path: str) -> Target | None:
+    """The backend of a request, from the route with the longest path."""
+    routes = [
+        route
+        for route in _list_routes(view, door)
+        if route.serves(host) and not route.passthrough
+        if (path == route.path if route.is_exact_path else path.startswith(route.path))
+    ]
+    return _make_target(max(routes, key=lambda route: len(route.path), default=None))
+
+
+def find_served_pair(view: View, door: Door, host: str) -> tuple[bytes, bytes] | None:
+    """Certificate and key for a host, from its route or its listener."""
+    for route in _list_routes(view, door):
+        if route.serves(host) and (secret := route.certificate or find_certificate(view, route)):
+            return secret_pair(view, *secret)
     return None
 
 
@@ -214,7 +226,7 @@ def listener_protocol(found: Mapping[str, Any]) -> str:
 
 def best_host(view: View, name: str) -> MutableObject | None:
     """The Host that matches a name: the exact one, or else the longest wildcard."""
-    fitting = [h for h in view.all("Host") if host_matches(h["spec"].get("hostname", "*"), name)]
+    fitting = [h for h in view.all("Host") if covers_host(h["spec"].get("hostname", "*"), name)]
     return max(fitting, key=lambda h: _rank_pattern(h["spec"].get("hostname", "*")), default=None)
 
 
@@ -244,7 +256,7 @@ def mapping_target(view: View, host: str, path: str) -> Target | None:
         spec = mapping["spec"]
         pattern = spec.get("hostname") or spec.get("host") or ""
         prefix = spec.get("prefix", "/")
-        if pattern and host_matches(pattern, host) and path.startswith(prefix):
+        if pattern and covers_host(pattern, host) and path.startswith(prefix):
             rank = (_rank_pattern(pattern), len(prefix))
             if best is None or rank > best[0]:
                 best = (rank, mapping)
@@ -286,16 +298,6 @@ def secret_pair(view: View, namespace: str, name: str) -> tuple[bytes, bytes] | 
     if "tls.crt" not in data or "tls.key" not in data:
         return None
     return base64.b64decode(data["tls.crt"]), base64.b64decode(data["tls.key"])
-
-
-def host_matches(pattern: str, host: str) -> bool:
-    """Whether a host matches a name or a ``*.`` wildcard (of any depth, as in Envoy and HAProxy)."""
-    pattern, host = pattern.lower(), host.lower()
-    if pattern == "*":
-        return True
-    if pattern.startswith("*"):
-        return host.endswith(pattern[1:]) and len(host) > len(pattern) - 1
-    return pattern == host
 
 
 def _rank_pattern(pattern: str) -> int:

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import TypeVar
 
 from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.records.gateways import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject, Object, get_spec, get_status
 from bevel_tui.records.steps import ObjectRef
 
@@ -43,10 +44,11 @@ CORE: Mapping[str, str] = {
     "NetworkPolicy": "networking.k8s.io/v1",
     "CustomResourceDefinition": "apiextensions.k8s.io/v1",
 }
-#: kinds of Ambassador, watched after their CRDs are established
-ROUTES: Mapping[str, str] = dict.fromkeys(
-    ("Mapping", "TCPMapping", "Listener", "Host", "TLSContext"), "getambassador.io/v3alpha1"
-)
+#: kinds of the gateways, watched after their CRDs are established
+ROUTES: Mapping[str, str] = {
+    **dict.fromkeys(("Mapping", "TCPMapping", "Listener", "Host", "TLSContext"), AMBASSADOR_API),
+    **dict.fromkeys(("Gateway", "ReferenceGrant", *GATEWAY_API_ROUTES), GATEWAY_API),
+}
 API_VERSIONS: Mapping[str, str] = {
     **CORE,
     **ROUTES,
@@ -214,7 +216,7 @@ class View:
     def _route_kinds(self, change: str, _: str, crd: MutableObject) -> None:
         names = get_spec(crd).get("names", {})
         kind = names.get("kind", "")
-        if crd["metadata"]["name"] != f"{names.get('plural')}.getambassador.io" or kind not in ROUTES:
+        if kind not in ROUTES or crd["metadata"]["name"].partition(".")[2] != ROUTES[kind].partition("/")[0]:
             return
         established = any(
             c["type"] == "Established" and c["status"] == "True" for c in get_status(crd).get("conditions") or ()

@@ -14,6 +14,7 @@ from textual.widgets import ContentSwitcher
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
+from bevel_tui.records.gateways import ROUTE_KINDS
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
@@ -35,7 +36,7 @@ from bevel_tui.views.time_formats import time_of_day
 OBJECTS = frozenset(
     {
         "Pod", "Job", "StatefulSet", "Deployment", "DaemonSet", "ReplicaSet", "Service", "PersistentVolumeClaim",
-        "ConfigMap", "Secret", "ServiceAccount", "Ingress", "Mapping", "TCPMapping", "Host", "Listener", "Node",
+        "ConfigMap", "Secret", "ServiceAccount", *ROUTE_KINDS, "Host", "Listener", "Node",
         "Namespace", "StorageClass", "ResourceQuota", "IngressClass", "EndpointSlice", "CustomResourceDefinition",
         "Lease",
     }

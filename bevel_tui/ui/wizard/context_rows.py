@@ -10,6 +10,7 @@ from textual.content import Content
 
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.widgets.facts import Facts
+from bevel_tui.wizard.choices import name_gateway
 
 _STATES = {
     "waiting": "· pending",
@@ -109,7 +110,7 @@ def _rights_text(row: SurveyRow) -> str:
 
 
 def _installed_text(row: SurveyRow) -> str:
-    parts: list[str] = [gateway.kind for gateway in row.gateways or ()]
+    parts: list[str] = [name_gateway(gateway.kind) for gateway in row.gateways or ()]
     if row.external_dns:
         parts.append("external-dns")
     parts += [f"network {name}" for name in row.networks]
@@ -150,7 +151,7 @@ def context_details(row: SurveyRow, *, low: bool) -> Content | Facts:
             lines += [("permissions", f"missing: {missing}" if missing else "all")]
         for gateway in row.gateways or ():
             address = f" at {gateway.address}" if gateway.address else ""
-            lines += [("gateway", f"{gateway.kind} {gateway.namespace}/{gateway.service}{address}")]
+            lines += [("gateway", f"{name_gateway(gateway.kind)} {gateway.namespace}/{gateway.service}{address}")]
         if row.external_dns:
             lines += [("DNS", "external-dns is installed")]
         if row.networks:

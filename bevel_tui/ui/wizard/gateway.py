@@ -7,6 +7,7 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
+from bevel_tui.records.gateways import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.form import Form
@@ -59,30 +60,32 @@ class GatewayScreen(StepScreen):
             if name == "none":
                 offers[name] = (about.title, about.sentence)
                 continue
-            for edition in field(_EDITION).choices if name == "ambassador" else ("",):
+            editions = field(_EDITION).choices if name == "ambassador" else ("",)
+            for edition in editions if GATEWAYS[name].is_installable else ():
                 sentence = "Needs a licence from its maker." if edition == "edge-stack" else about.sentence
                 offers[f"{name}:{edition}".rstrip(":")] = (f"Install {choices.name_gateway(name, edition)}", sentence)
-            offers[f"{name}:{_EXISTING}"] = (f"Use the {about.title} that is there", self._describe_found(name))
+            option_id, title = f"{name}:{_EXISTING}", f"Use the {about.title} that is there"
+            if found := self._list_found(name):
+                offers = {option_id: (title, f"Found in {', '.join(found)}."), **offers}
+            else:
+                offers[option_id] = (title, "None was found in your clusters. You name it.")
         return [
             Option(Entry(Content.styled(title, "bold"), Content.styled(sentence, "$text-muted")), id=option_id)
             for option_id, (title, sentence) in offers.items()
         ]
 
-    def _describe_found(self, gateway: str) -> str:
-        found = [
+    def _list_found(self, gateway: str) -> list[str]:
+        return [
             f"{self.draft.get(('clusters', index, 'name'))} ({known.namespace}/{known.service})"
             for index in range(len(self.draft.clusters))
             if (row := self.draft.facts(index)) is not None
             for known in row.gateways or ()
             if known.kind == gateway
         ]
-        return f"Found in {', '.join(found)}." if found else "None was found in your clusters. You name its Service."
 
     def _chosen_option(self) -> str:
         name = self.draft.gateway
-        if name != "none" and any(
-            self.draft.get((SWITCH, "edge", i)) == _EXISTING for i in range(len(self.draft.clusters))
-        ):
+        if any(map(self.draft.list_existing_keys, range(len(self.draft.clusters)))):
             return f"{name}:{_EXISTING}"
         return f"{name}:{self.draft.get(_EDITION) or field(_EDITION).default}" if name == "ambassador" else name
 
@@ -120,7 +123,7 @@ class GatewayScreen(StepScreen):
         refused = [
             choices.GATEWAYS[other].title.lower() if other == "none" else choices.GATEWAYS[other].title
             for other, reason in self._refusal_reasons().items()
-            if reason
+            if reason and other != "istio"  # it is a controller of the Gateway API
         ]
         if refused:
             lines.append(f"Not possible here: {', '.join(refused)} (F1 says why)")

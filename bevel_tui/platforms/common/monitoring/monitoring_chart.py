@@ -16,6 +16,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, release_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.gateways import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods
@@ -44,7 +45,7 @@ class GatewayMetrics:
 
 def find_gateway(network: Network, cluster: str) -> GatewayMetrics | None:
     """The metrics of the cluster's gateway. None without one, and for one that others installed."""
-    if network.gateway.type == "none" or network.cluster(cluster).existing_gateway is not None:
+    if not GATEWAYS[network.gateway.type].is_installable or network.cluster(cluster).existing_gateway is not None:
         return None
     if network.gateway.type == "haproxy":
         # the controller's metrics, which it always serves; those of HAProxy itself are off, and port 10253 has only /healthz

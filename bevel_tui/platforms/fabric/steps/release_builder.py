@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, fullname
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS, fullname
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import chaincodes, fabric_roles, has_system_channel, releases_by_role
 from bevel_tui.platforms.fabric.patch_names import METRICS
@@ -59,7 +59,7 @@ class View:
 
     @property
     def exposed(self) -> bool:
-        return self.network.gateway.type == "haproxy"
+        return self.network.gateway.type != "none"
 
     # ------------------------------------------------------------ names and addresses
 
@@ -293,6 +293,7 @@ class View:
                 port=80 if self.exposed else 9443,
                 protocol="http",
                 probe="fabric-operations",
+                paths=PUBLIC_OPERATIONS,
                 service=f"ca.{namespace}:9443",
             ),
         )
@@ -336,6 +337,7 @@ class View:
                 port=80 if self.exposed else 9443,
                 protocol="http",
                 probe="fabric-operations",
+                paths=PUBLIC_OPERATIONS,
                 service=f"{name}.{namespace}:9443",
                 unused_parts=("docker",) if grpc == 7051 and not self.builds_chaincode(organization) else (),
             ),

@@ -1,0 +1,139 @@
+"""A chart of bevel-tui with the routes for a gateway that Bevel's charts do not know.
+
+The nodes' releases keep the values for the gateway of their charts, and only lose its objects. So their pods are the same
+behind every gateway. Each node has its own release with routes, which a leaving node keeps until it is removed. The names
+contain the gateway's type, so that the routes of two gateways exist side by side while a network moves.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, replace
+from typing import Any
+
+from bevel_tui.gateways.common import exposed_endpoints, without_dns_names
+from bevel_tui.gateways.registry import load_route_writer
+from bevel_tui.gateways.route_needs import RouteNeed
+from bevel_tui.plan import policy_chart
+from bevel_tui.plan.pod_settings import is_enabled
+from bevel_tui.platforms.common import manifest_builders, release_steps
+from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES, is_chart_route
+from bevel_tui.platforms.common.step_ids import gateway_ready_id, namespace_id, release_id
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.network import Network
+from bevel_tui.records.objects import Object
+from bevel_tui.records.pod_behaviour import describe_pods
+from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
+
+NAME, VERSION = "ledger-routes", "1.0.0"
+behaviours = {NAME: describe_pods(VERSION)}
+
+
+def replace_chart_routes(network: Network, steps: list[Step], *, is_moved: bool) -> list[Step]:
+    """Return the steps with our routes in place of the charts', if the gateway needs that.
+
+    `is_moved`: the network was founded behind another gateway, which may still serve it.
+    """
+    record = platform(network.platform.type)
+    if not record.has_own_routes(network.gateway.type):
+        return steps
+    nodes = {step.id: step for step in steps if isinstance(step, ReleaseStep) and exposed_endpoints(step.endpoints)}
+    gateways = {step.cluster: step for step in steps if isinstance(step, AddressStep)}
+    added = [_plan_routes(network, node) for node in nodes.values()]
+    added += _plan_access(network, list(nodes.values()), gateways)
+    planned: list[Step] = [*added]
+    for step in steps:
+        if isinstance(step, DnsStep):
+            route_ids = [each.id for each in added if (each.cluster, each.managed) == (step.cluster, step.managed)]
+            planned.append(replace(step, needs=(*step.needs, *route_ids)))
+        else:
+            planned.append(_drop_routes(nodes[step.id]) if step.id in nodes else step)
+    return _keep_former_gateway(planned) if is_moved else planned
+
+
+def _drop_routes(node: ReleaseStep) -> ReleaseStep:
+    kept = tuple(item for item in node.expects if not is_chart_route(item.ref.api_version, item.ref.kind))
+    return replace(node, patches=(*node.patches, NO_CHART_ROUTES), expects=kept, earlier=())
+
+
+def _keep_former_gateway(steps: Sequence[Step]) -> list[Step]:
+    """Let only the DNS steps move the names, and take nothing from the former gateway before they have ended."""
+    dns_ids = [step.id for step in steps if isinstance(step, DnsStep) and step.managed]
+
+    def adapt(step: Step) -> Step:
+        if isinstance(step, DnsStep):
+            return replace(step, annotate=step.mode == "external-dns")
+        if not isinstance(step, ReleaseStep) or not step.managed:
+            return step
+        if step.id == gateway_ready_id(step.cluster):
+            return without_dns_names(step)
+        if NO_CHART_ROUTES in step.patches or step.chart == policy_chart.NAME:
+            return replace(step, needs=tuple(dict.fromkeys((*step.needs, *dns_ids))))
+        return step
+
+    return [adapt(step) for step in steps]
+
+
+def _plan_routes(network: Network, node: ReleaseStep) -> ReleaseStep:
+    kind = network.gateway.type
+    values = {
+        "type": kind,
+        "gateway": load_route_writer(kind).name_gateway(network.cluster(node.cluster)),
+        "routes": [asdict(RouteNeed.of(endpoint)) for endpoint in exposed_endpoints(node.endpoints)],
+    }
+    return _build_step(node, f"{node.release}-{kind}", values, f"the routes to {node.release}")
+
+
+def _plan_access(
+    network: Network, nodes: Sequence[ReleaseStep], gateways: Mapping[str, AddressStep]
+) -> Iterator[ReleaseStep]:
+    """Yield for each organization the release with what its routes share."""
+    for first in {node.organization: node for node in nodes}.values():
+        gateway = gateways[first.cluster]
+        values: dict[str, Any] = {}
+        has_policies = platform(network.platform.type).pod_defaults is not None
+        if has_policies and is_enabled(network, first.cluster, "network_policy"):
+            own = [endpoint for node in nodes if node.organization == first.organization for endpoint in node.endpoints]
+            values["ingress"] = [policy_chart.build_gateway_rule(network, gateway, exposed_endpoints(own))]
+        if gateway.names_service is not None and gateway.names_service.namespace == first.namespace:
+            values["namesService"] = gateway.names_service.name
+        if values:
+            yield _build_step(first, f"{network.gateway.type}-access", values, "the gateway's access to the nodes")
+
+
+def _build_step(node: ReleaseStep, release: str, values: Mapping[str, Any], about: str) -> ReleaseStep:
+    step = ReleaseStep(
+        id=release_id(node.cluster, str(node.namespace), release),
+        cluster=node.cluster,
+        namespace=node.namespace,
+        organization=node.organization,
+        managed=node.managed,
+        needs=(namespace_id(node.cluster, str(node.namespace)),),
+        release=release,
+        chart=NAME,
+        chart_version=VERSION,
+        origin="own",
+        values=values,
+        estimate=0.1,
+        about=about,
+    )
+    return replace(step, expects=release_steps.expected_objects(manifests(step)))
+
+
+def list_needs(step: ReleaseStep) -> list[RouteNeed]:
+    """Return the routes of a release of this chart. Empty for other releases."""
+    return [RouteNeed(**route) for route in step.values.get("routes", ())] if step.chart == NAME else []
+
+
+def manifests(step: ReleaseStep) -> tuple[Object, ...]:
+    """Return all objects of the chart."""
+    objects: list[Object] = []
+    for need in list_needs(step):
+        objects += load_route_writer(step.values["type"]).build_route(need, step.values["gateway"])
+    if "ingress" in step.values:
+        metadata = manifest_builders.meta(step.release, str(step.namespace))
+        objects.append(policy_chart.build_network_policy(metadata, step.values["ingress"]))
+    if "namesService" in step.values:
+        metadata = manifest_builders.meta(step.values["namesService"], str(step.namespace))
+        objects.append({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"clusterIP": "None"}})
+    return tuple(objects)

@@ -1,0 +1,43 @@
+"""The patch that takes the routes out of any chart, for a gateway that gets them from `plan.route_chart`.
+
+The charts' own switch, ``proxy.provider: none``, would also give the nodes addresses inside their cluster.
+"""
+
+from __future__ import annotations
+
+import re
+
+from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.gateways import AMBASSADOR_API
+from bevel_tui.records.patches import define_patch
+
+NO_CHART_ROUTES = "no-chart-routes"
+
+_FILTER = """{{- define "NAME" }}
+TEXT
+{{ end }}
+{{- range regexSplit "(?m)^---.*$" (include "NAME" .) -1 }}
+{{- $object := fromYaml . | default dict }}
+{{- if not (or (eq (get $object "kind") "Ingress") (hasPrefix "getambassador.io/" (get $object "apiVersion"))) }}
+---
+{{ . }}
+{{- end }}
+{{- end }}
+"""
+
+
+def is_chart_route(api_version: str, kind: str) -> bool:
+    """Whether the patch removes objects of a kind."""
+    return kind == "Ingress" or api_version == AMBASSADOR_API
+
+
+@define_patch(NO_CHART_ROUTES)
+def drop_chart_routes(tree: Tree) -> Tree:
+    """Filter the output of every template that has an Ingress or an object of Ambassador."""
+    patched = dict(tree)
+    for path, text in templates(tree).items():
+        if re.search(r"^kind: Ingress|getambassador\.io/", text, re.MULTILINE):
+            patched[path] = _FILTER.replace("NAME", f"bevel-tui.routes.{path}").replace("TEXT", text).encode()
+    if patched == tree:
+        raise UnexpectedError("its templates do not contain a route")
+    return patched

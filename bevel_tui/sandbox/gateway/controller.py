@@ -1,0 +1,81 @@
+"""A simulated controller of the Gateway API: it gives each Gateway a load balancer, and accepts or refuses routes."""
+
+from __future__ import annotations
+
+import asyncio
+
+from bevel_tui.gateways.listeners import find_listener, is_admitted, list_certificates
+from bevel_tui.records.gateways import GATEWAY_API_ROUTES
+from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
+from bevel_tui.records.routes import Route, read_routes
+from bevel_tui.sandbox.workloads.services import balancer_addresses
+from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.sandbox.workloads.watch_cache import View
+
+_KINDS = {"HTTP": "HTTPRoute", "HTTPS": "HTTPRoute", "TLS": "TLSRoute", "TCP": "TCPRoute"}
+
+
+class GatewayController:
+    """The controllers of all clusters."""
+
+    def __init__(self) -> None:
+        self._writing = asyncio.Lock()
+
+    def watch(self, site: Site) -> None:
+        """Keep the status of a cluster's Gateways and routes current."""
+
+        def schedule(*_: object) -> None:
+            if site.view.all("Gateway"):
+                site.errands.do(self._reconcile(site))
+
+        site.view.listen(("Gateway", "Service", "Namespace", *GATEWAY_API_ROUTES), schedule)
+
+    async def _reconcile(self, site: Site) -> None:
+        async with self._writing:
+            for gateway in site.view.all("Gateway"):
+                await _assign_address(site, gateway)
+            for kind in GATEWAY_API_ROUTES:
+                for route in read_routes(kind, site.view.all(kind)):
+                    reason = judge_route(site.view, route)
+                    condition = {"type": "Accepted", "status": str(reason == "Accepted"), "reason": reason}
+                    await site.hands.status(route.object, {"parents": [{"conditions": [condition]}]})
+
+
+async def _assign_address(site: Site, gateway: Object) -> None:
+    service = site.view.get("Service", get_namespace(gateway), get_name(gateway))
+    if service is None:
+        metadata = {"name": get_name(gateway), "namespace": get_namespace(gateway)}
+        spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
+        await site.hands.create({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
+    else:
+        await site.hands.status(gateway, {"addresses": [{"value": each} for each in balancer_addresses(service)]})
+
+
+def find_gateway(view: View, full_name: str | None) -> Object:
+    """The Gateway ``namespace/name``; empty if it does not exist."""
+    namespace, _, name = str(full_name).partition("/")
+    return view.get("Gateway", namespace, name) or {}
+
+
+def judge_route(view: View, route: Route) -> str:
+    """The reason in a route's condition Accepted."""
+    gateway = find_gateway(view, route.gateway)
+    listener = find_listener(gateway, route.port, route.host)
+    if listener is None:
+        return "NoMatchingParent"
+    labels = {get_name(each): get_labels(each) for each in view.all("Namespace")}
+    is_allowed = is_admitted(gateway, listener, route.kind, str(get_namespace(route.object)), labels)
+    return "Accepted" if is_allowed and _KINDS[listener["protocol"]] == route.kind else "NotAllowedByListeners"
+
+
+def find_certificate(view: View, route: Route) -> tuple[str, str] | None:
+    """The Secret of a route's listener, if the Gateway may read it."""
+    gateway = find_gateway(view, route.gateway)
+    for namespace, name in list_certificates(gateway, find_listener(gateway, route.port, route.host) or {}):
+        readers = {namespace}
+        for grant in map(get_spec, view.all("ReferenceGrant", namespace)):
+            if any(target.get("name", name) == name for target in grant["to"]):
+                readers.update(source["namespace"] for source in grant["from"])
+        if get_namespace(gateway) in readers:
+            return namespace, name
+    return None

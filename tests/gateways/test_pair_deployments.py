@@ -1,0 +1,103 @@
+"""The pairs with routes of bevel-tui, and the moves between gateways, in simulated clusters."""
+
+from __future__ import annotations
+
+import json
+import shlex
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.kube.client import KubeClient
+from bevel_tui.records.events import Notice, StepFinished
+from bevel_tui.records.gateways import GATEWAY_API
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.gateway.provision import create_gateways
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.gateways.pairs import SITES, make_pair
+
+pytestmark = pytest.mark.sandbox
+GATEWAY = ObjectRef(GATEWAY_API, "Gateway", "public", "edge")
+
+
+class Clusters:
+    def __init__(self, east, kubeconfig):
+        self.east, self.kubeconfig = east, kubeconfig
+
+    async def run(self, command, network, exit_code=0, **options):
+        settings = RunOptions(kubeconfig=self.kubeconfig, journal=False, fail_on_exposure=True, **options)
+        events = [event async for event in command(network, settings)]
+        failed = [each for each in events if isinstance(each, StepFinished) and each.outcome in ("failed", "timed-out")]
+        assert events[-1].exit_code == exit_code, (failed, events[-1])
+        return events
+
+    async def list_gateways(self):
+        services = await self.east.list("v1", "Service")
+        return {each["metadata"]["name"] for each in services if each["spec"].get("type") == "LoadBalancer"}
+
+    async def list_node_pods(self):
+        pods = await self.east.list("v1", "Pod", "north-bes")
+        return {pod["metadata"]["uid"] for pod in pods if pod["metadata"]["name"].endswith("-1-0")}
+
+
+@pytest.fixture
+async def clusters(tmp_path):
+    domains = [f"{name}.example.test" for name in SITES]
+    async with (
+        serve([ClusterSpec(name) for name in SITES], speed=50, state_dir=tmp_path, domains=domains) as running,
+        await KubeClient.connect("east", str(running.kubeconfig)) as east,
+    ):
+        yield Clusters(east, str(running.kubeconfig))
+
+
+async def test_besu_moves_through_all_gateways_without_a_restart(clusters):
+    settings = (("exposure", {"rpc": "token"}), ("dns", {"mode": "external-dns"}))
+    await clusters.run(api.deploy, make_pair("besu", "ambassador", *settings), check=False)
+    pods = await clusters.list_node_pods()
+    for gateway, service in (("haproxy", "haproxy-ingress"), ("gateway-api", "public")):
+        network = make_pair("besu", gateway, *settings)
+        await create_gateways(network, clusters.kubeconfig)
+        events = await clusters.run(api.deploy, network)
+        assert [each.code for each in events if isinstance(each, Notice) and each.is_effect] == ["gateway-moves"]
+        order = [
+            each.code if isinstance(each, Notice) else each.step
+            for each in events
+            if isinstance(each, Notice | StepFinished)
+        ]
+        assert order.index("gateway-answers") < order.index("west/dns") < order.index("east/north-bes/validator-1")
+        assert await clusters.list_gateways() == {service}
+        assert await clusters.list_node_pods() == pods != set()
+    await clusters.run(api.check, network)
+    events = await clusters.run(api.deploy, network, check=False)
+    assert {each.outcome for each in events if isinstance(each, StepFinished)} == {"unchanged"}
+    await clusters.run(api.destroy, network)
+    assert await clusters.east.list(GATEWAY_API, "TCPRoute") == []
+    metadata = (await clusters.east.get(GATEWAY))["metadata"]
+    assert (metadata["generation"], metadata.get("annotations")) == (1, None)
+
+
+async def test_former_preset_reverts_a_move_that_failed(clusters):
+    former = make_pair("besu", "ambassador", ("dns", {"mode": "external-dns"}))
+    await clusters.run(api.deploy, former, check=False)
+    moved = make_pair("besu", "haproxy", ("dns", {"mode": "external-dns"}))
+    await clusters.run(api.deploy, moved, exit_code=4, budgets={"dns": 0.000001})
+    assert await clusters.list_gateways() == {"emissary-ingress", "haproxy-ingress"}
+    await clusters.run(api.deploy, former)
+    assert await clusters.list_gateways() == {"emissary-ingress"}
+    assert await clusters.east.list("networking.k8s.io/v1", "Ingress") == []
+
+
+async def test_fabric_deploys_after_the_printed_listeners_are_added(clusters):
+    network = make_pair("fabric", "gateway-api")
+    await clusters.run(api.deploy, network, exit_code=1)
+    await create_gateways(network, clusters.kubeconfig)
+    listeners = [{"name": "web", "port": 80, "protocol": "HTTP"}]
+    await clusters.east.patch(GATEWAY, {"spec": {"listeners": listeners}})
+    refusal = (await clusters.run(api.deploy, network, exit_code=1))[-1]
+    assert await clusters.east.get(ObjectRef("v1", "Namespace", "north-net")) is None
+    command = next(line for line in refusal.remedy.splitlines() if line.startswith("kubectl"))
+    listeners += [change["value"] for change in json.loads(shlex.split(command)[-1])]
+    await clusters.east.patch(GATEWAY, {"spec": {"listeners": listeners}})
+    await clusters.run(api.deploy, network)
+    assert await clusters.east.list("networking.k8s.io/v1", "Ingress") == []
