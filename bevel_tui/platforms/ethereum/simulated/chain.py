@@ -366,7 +366,7 @@ class Ledger:
         return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
 
     def resolve_static_peers(self, site: Site, pod: MutableObject) -> None:
-        """Resolve the names of a node's static peers when it starts. Besu and GoQuorum never resolve them again."""
+        """Resolve the names of a node's static peers when it starts. A peer without a record is then never dialled."""
         node = self.node(site, pod)
         if node is None:
             return
@@ -392,10 +392,10 @@ class Ledger:
             match = _ENODE.match(entry)
             if match and match[1].lower() == other.key.public:
                 host, port = match[2], int(match[3])
-                # the start of a node before that of the sandbox is unknown, so its peers are resolved now
+                # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
                 addresses = (
                     addresses_by_host[host]
-                    if host in addresses_by_host
+                    if addresses_by_host.get(host) == frozenset()
                     else self._resolve_host(node.site, namespace, host, port)
                 )
                 component = self._find_component(node.site, namespace, host, port, addresses)
