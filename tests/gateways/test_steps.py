@@ -125,11 +125,6 @@ def test_an_installed_load_balancer_keeps_its_scheme(name: str) -> None:
     assert expected_digest(stated, "chart", {}, installed)[0] != installed
 
 
-def test_haproxy_routes_by_name_only() -> None:
-    with pytest.raises(ValueError, match="15011"):
-        planned(network_of("haproxy"), NODE)
-
-
 # ---------------------------------------------------------------- ambassador
 
 

@@ -62,7 +62,11 @@ BASES = {
     "substrate": SUBSTRATE,
 }
 ALL = sorted(BASES)
-SERVES = {("fabric", "haproxy"), *((p, "ambassador") for p in ALL if p != "fabric"), *((p, "none") for p in ALL)}
+SERVES = {
+    *((p, "haproxy") for p in ("fabric", "besu", "quorum")),
+    *((p, "ambassador") for p in ALL if p != "fabric"),
+    *((p, "none") for p in ALL),
+}
 
 
 @pytest.mark.parametrize("clusters", [1, 2])
@@ -83,9 +87,9 @@ def test_matrix(platform: str, gateway: str, clusters: int) -> None:
 @pytest.mark.parametrize(
     ("document", "gateway", "reason"),
     [
-        (FABRIC, "ambassador", "only HAProxy"),
-        (FABRIC, "istio", "Bevel's charts do not support Istio"),
-        (BESU, "istio", "use ambassador"),
+        (FABRIC, "ambassador", "use haproxy or gateway-api"),
+        (FABRIC, "istio", "use gateway-api"),
+        (CORDA, "istio", "use ambassador"),
         (BESU, "haproxy", "support Ambassador only"),
         (BESU, "none", "without a gateway, their nodes cannot reach each other"),
     ],

@@ -396,7 +396,7 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
         await press(pilot, "enter", "space", "ctrl+n", "ctrl+n")
         shows(pilot, "No gateway", "No ports are exposed")
         await press(pilot, "home")
-        assert setup.draft.gateway == "ambassador"
+        assert setup.draft.gateway == "haproxy"
         await press(pilot, "escape", "down", "ctrl+n")
         assert setup.draft.platform == "fabric"
         assert setup.draft.gateway == "none"

@@ -10,7 +10,7 @@ def test_only_what_rules_refuse_is_refused() -> None:
     assert platforms.refusals_by_gateway("fabric", 2)["haproxy"] is None
     assert platforms.refusals_by_gateway("fabric", 2)["none"] is not None
     assert platforms.refusals_by_gateway("fabric", 1)["none"] is None
-    assert "passes TLS through" in str(platforms.refusals_by_gateway("fabric", 1)["ambassador"])
+    assert "use haproxy" in str(platforms.refusals_by_gateway("fabric", 1)["ambassador"])
     assert platforms.refusals_by_gateway("indy", 3)["none"] is None
     assert all(platforms.refusals_by_gateway(p, n)["istio"] for p in PLATFORMS for n in (1, 2))
 
