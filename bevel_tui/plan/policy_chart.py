@@ -87,11 +87,14 @@ def has_budget(step: ReleaseStep) -> bool:
 
 
 def lift_budgets(step: ReleaseStep) -> ReleaseStep:
-    """Return the release with only the voters' budget, which then permits every eviction."""
+    """Return the release with only the voters' budget, which then permits every eviction.
+
+    It keeps its corrections, because `status` compares the stored ones with a plan that knows no nodes.
+    """
     values = {key: value for key, value in step.values.items() if key != "budgets"}
     if "budget" in values:
         values["budget"] = {**values["budget"], "minAvailable": 0}
-    lifted = replace(step, values=values, corrections=())
+    lifted = replace(step, values=values)
     return replace(lifted, expects=release_steps.expected_objects(manifests(lifted)))
 
 
