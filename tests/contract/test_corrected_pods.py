@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
+import yaml
 
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import take_back_corrections
@@ -98,6 +100,22 @@ def test_databases_proxies_and_chaincode_servers_have_probes(objects):
     assert ["readinessProbe" in one for one in find_containers(objects, "couchdb", "rpc-proxy", "asset-1")] == [
         True
     ] * 4
+
+
+@pytest.mark.parametrize("indent", ["  ", "    "])
+def test_an_orderer_adds_the_tick_to_its_settings(objects, indent, tmp_path):
+    (orderer,) = find_containers(objects, "fabric-orderer")
+    (edit,) = (part for part in orderer["command"][-1].split(" && ") if part.startswith("sed "))
+    (tmp_path / "orderer.yaml").write_text(f"Consensus:\n{indent}# WALDir is a folder\n{indent}WALDir: /wal\n")
+    environment = {**os.environ, "FABRIC_CFG_PATH": str(tmp_path)}
+    settings = subprocess.check_output(["sh", "-c", edit.partition(" > ")[0]], env=environment)
+    assert yaml.safe_load(settings) == {"Consensus": {"WALDir": "/wal", "TickIntervalOverride": "200ms"}}
+
+
+def test_a_database_stops_no_sooner_than_its_peer(objects):
+    delayed = {one["name"]: one["lifecycle"] for one in find_containers(objects) if "lifecycle" in one}
+    assert delayed.keys() == {"fabric-orderer", "peer0", "couchdb"}
+    assert delayed["couchdb"] == delayed["peer0"]
 
 
 def test_corrections_change_no_job_of_a_node(steps, objects, tmp_path):

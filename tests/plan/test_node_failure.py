@@ -6,7 +6,9 @@ import pytest
 
 from bevel_tui.plan import policy_chart
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections
+from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, take_back_corrections
+from bevel_tui.platforms.besu.genesis import build_additions
+from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.objects import matches_selector
 from bevel_tui.sandbox.workloads.nodes import find_node
 from tests.plan.test_pod_settings import find_objects, find_pods, list_releases, make_network
@@ -90,4 +92,18 @@ def test_lifted_budgets_block_no_drain(namespace):
     lifted = policy_chart.lift_budgets(step)
     budgets = [one for one in manifests(lifted) if one["kind"] == "PodDisruptionBudget"]
     assert [budget["spec"]["minAvailable"] for budget in budgets] == [0]
-    assert not list_missing_corrections(lifted, {})
+    assert not list_missing_corrections(step, list_revisions(lifted))
+    assert take_back_corrections(lifted, {}).values == lifted.values
+
+
+@pytest.mark.parametrize(("size", "count"), [("production", 6), ("small", 0)])
+def test_only_production_nodes_delay_their_stop(size, count):
+    steps = list_releases(make_fabric(pods={"size": size}))
+    assert sum("preStop" in str(manifests(step)) for step in steps) == count
+    assert not any("preStop" in str(manifests(take_back_corrections(step, {}))) for step in steps)
+
+
+@pytest.mark.parametrize(("period", "empty_period", "timeout"), [(1, 9, 4), (3, 9, 6), (30, 60, 20), (2, None, None)])
+def test_fast_blocks_shorten_the_wait_for_a_proposer(period, empty_period, timeout):
+    additions = build_additions(Besu(type="besu", block_period=period, empty_block_period=empty_period))
+    assert additions.get("config", {}).get("qbft", {}).get("requesttimeoutseconds") == timeout

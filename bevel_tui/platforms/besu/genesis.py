@@ -5,11 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
+from bevel_tui.platforms.ethereum.consensus_limits import REQUEST_TIMEOUT
 
 #: the name of the patch, and the value that it reads
 GENESIS_ADDITIONS, ADDITIONS_VALUE = "besu-genesis-additions", "rawGenesisConfig.additions"
 
 _WEI_PER_ETHER = 10**18
+#: seconds that a round of QBFT gets at least
+_SHORTEST_TIMEOUT = 4
 
 
 def build_additions(besu: Besu) -> dict[str, Any]:
@@ -20,7 +23,11 @@ def build_additions(besu: Besu) -> dict[str, Any]:
         # Osaka would limit a transaction to 16.8 million gas, whatever a block can hold
         config[besu.consensus] = {"pertxgaslimit": 0}
     if besu.empty_block_period and besu.consensus == "qbft":
-        config["qbft"] = {**config.get("qbft", {}), "emptyblockperiodseconds": besu.empty_block_period}
+        # Validators wait for an absent proposer for the empty period and then for the timeout, even with pending
+        # transactions [besu: QbftBlockHeightManager.java].
+        timeout = min(max(2 * besu.block_period, _SHORTEST_TIMEOUT), REQUEST_TIMEOUT)
+        periods = {"emptyblockperiodseconds": besu.empty_block_period, "requesttimeoutseconds": timeout}
+        config["qbft"] = {**config.get("qbft", {}), **periods}
     additions = {
         "config": config,
         "gasLimit": None if besu.gas_limit is None else hex(besu.gas_limit),

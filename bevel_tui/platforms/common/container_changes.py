@@ -61,6 +61,7 @@ class ContainerChange:
     - `programs` are copied from `TOOLS_IMAGE` into its PATH. Only one container of a pod can have them.
     - `writes_to_working_folder`: its ``workingDir`` becomes an empty volume. Without one, it starts in /tmp.
     - `removed_mounts` names volumes of the pod that it loses. `added_mounts` mount volumes that the pod has.
+    - `stop_delay`: seconds between the deletion of its pod and its SIGTERM. Its image must have ``sleep``.
     - `is_removed`: it leaves the pod, together with the claims that no other container mounts.
     """
 
@@ -73,6 +74,7 @@ class ContainerChange:
     readiness: Object | None = None
     removed_mounts: tuple[str, ...] = ()
     added_mounts: tuple[Object, ...] = ()
+    stop_delay: int = 0
     is_removed: bool = False
 
     @cached_property
@@ -89,6 +91,7 @@ class ContainerChange:
             "readinessProbe": self.readiness,
             "removedMounts": list(self.removed_mounts),
             "addedMounts": list(self.added_mounts),
+            "lifecycle": self.stop_delay and {"preStop": {"exec": {"command": ["sleep", str(self.stop_delay)]}}},
             "isRemoved": self.is_removed,
         }
         return {key: value for key, value in values.items() if value}
@@ -216,7 +219,7 @@ def _protect_root(container: MutableObject) -> str:
 
 def _change_container(container: MutableObject, change: Object) -> list[str]:
     """Change the container, and return the names of the volumes that it needs."""
-    container.update({key: change[key] for key in ("image", "readinessProbe") if key in change})
+    container.update({key: change[key] for key in ("image", "readinessProbe", "lifecycle") if key in change})
     if change.get("needsBash") and container.get("command", [""])[0] == "sh":
         container["command"] = ["bash", *container["command"][1:]]
     if "env" in change:

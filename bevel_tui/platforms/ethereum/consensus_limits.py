@@ -13,7 +13,7 @@ from bevel_tui.records.network import Network
 
 #: seconds between two blocks of an idle GoQuorum chain with QBFT (quorum-genesis, emptyBlockPeriod)
 EMPTY_BLOCK_PERIOD = 60
-#: seconds until validators first choose another proposer (both genesis charts, requesttimeoutseconds)
+#: the most seconds until validators first choose another proposer (both genesis charts, requesttimeoutseconds)
 REQUEST_TIMEOUT = 20
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.platforms.fabric import failover
 from bevel_tui.platforms.fabric.chart_facts import PUBLIC_OPERATIONS
 from bevel_tui.platforms.fabric.patch_names import (
     INGRESS_CLASS,
@@ -98,3 +99,25 @@ def remove_grpc_web_port(tree: Tree) -> Tree:
     return replace_in_templates(
         tree, r"^  - host: \S+ \S+ \S+-proxy\..*\n(?:    .*\n)+? +number: 7443\n", "", what="the route of gRPC-Web"
     )
+
+
+@define_patch(failover.ORDERER_TIMERS, "fabric-orderernode", after=(STOP_SIGNAL,))
+def shorten_orderer_timers(tree: Tree) -> Tree:
+    """Let the orderers elect a leader sooner. They read a variable for the tick only if their file has its key.
+
+    [fabric-orderernode/templates/node-statefulset.yaml]
+    """
+    edit = f"sed '/^ *WALDir:/{{p;s/WALDir.*/TickIntervalOverride: {failover.RAFT_TICK}/;}}'"
+    return replace_in_templates(
+        tree,
+        r'exec orderer"\]',
+        rf"{edit} $FABRIC_CFG_PATH/orderer.yaml > /tmp/orderer.yaml && export FABRIC_CFG_PATH=/tmp && \g<0>",
+        what="the start of the orderer",
+    )
+
+
+@define_patch(failover.PEER_TIMERS, "fabric-peernode", after=(STOP_SIGNAL,))
+def shorten_peer_timers(tree: Tree) -> Tree:
+    """Let a peer find other peers and a working orderer sooner. [fabric-peernode/templates/node-statefulset.yaml]"""
+    exports = "".join(rf'\1export {name}="${{{name}:-{value}}}"\n' for name, value in failover.PEER_VARIABLES.items())
+    return replace_in_templates(tree, r"^( +)exec peer node start", rf"{exports}\g<0>", what="the start of the peer")

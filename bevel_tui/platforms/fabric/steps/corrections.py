@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.container_changes import (
     correct_containers,
     correct_root,
 )
-from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric import failover, images
 from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
 from bevel_tui.platforms.fabric.names import read_state_database
 from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, SERVER_READINESS
@@ -33,6 +33,9 @@ COUCHDB_MEMORY = Correction(
 COUCHDB_PROBE = Correction("couchdb-probe", "A pod can count as ready although its CouchDB does not listen.")
 SERVER_PROBE = Correction(
     "chaincode-server-probe", "A chaincode's image that does not listen replaces the server that works."
+)
+QUICK_FAILOVER = Correction(
+    "fabric-quick-failover", "Transactions can fail for more than ten seconds when an orderer or a peer restarts."
 )
 
 _CA, _ORDERER, _PEER = "fabric-ca-server", "fabric-orderernode", "fabric-peernode"
@@ -85,7 +88,21 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
         return step
     if has_couchdb:
         step = mark_correction(COUCHDB_PROBE, step, correct_containers(step, {"couchdb": _PROBED}))
-    return _correct_root(network, step, has_couchdb=has_couchdb)
+    step = _correct_root(network, step, has_couchdb=has_couchdb)
+    if step.chart in (_ORDERER, _PEER) and images.has_makers_nodes(network):
+        step = mark_correction(QUICK_FAILOVER, step, _shorten_failover(network, step))
+    return step
+
+
+def _shorten_failover(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """The small size is for trials, in which a quick removal counts for more than a drain."""
+    if step.chart == _ORDERER:
+        step, size = _add_patch(step, failover.ORDERER_TIMERS), network.pod_settings(step.cluster, "orderer").size
+        delays = {"fabric-orderer": ContainerChange(stop_delay=failover.ORDERER_STOP_DELAY)}
+    else:
+        step, size = _add_patch(step, failover.PEER_TIMERS), network.pod_settings(step.cluster, "peer").size
+        delays = dict.fromkeys((step.release, "couchdb"), ContainerChange(stop_delay=failover.PEER_STOP_DELAY))
+    return step if size == "small" else correct_containers(step, delays)
 
 
 def _correct_root(network: Network, step: ReleaseStep, *, has_couchdb: bool) -> ReleaseStep:
