@@ -62,6 +62,7 @@ PATTERNS: dict[str, str] = {
     r"^[A-Za-z0-9._/-]+$": "can contain only letters, digits, dots, slashes, underscores and hyphens",
     r"^[A-Za-z0-9._:/@+-]*$": "can contain only letters, digits and ._:/@+-",
     r"^[A-Za-z0-9._~-]+$": "can contain only letters, digits and ._~-",
+    r"^[A-Za-z][A-Za-z0-9]*$": "must start with a letter and contain only letters and digits, such as Org1MSP",
     r"^[A-Za-z]+\([A-Za-z0-9.,'() -]+\)$": "must be a signature policy such as OR('supplychainMSP.peer','carrierMSP.peer')",
     r"^[A-Za-z][A-Za-z0-9._-]*$": "must start with a letter, and can contain only letters, digits, dots, underscores and hyphens",
     r"^[^'\"\\$`\n]*$": "must not contain quotation marks, backslashes, $ or backticks",

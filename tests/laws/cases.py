@@ -323,6 +323,8 @@ FABRIC_CASES = [
     Case("organizations.1.fabric.users.1", {"name": "robert"}, Seen("Release", "robert")),
     Case("organizations.1.fabric.users.1", {"name": "robert"}, REFUSED, given=ADOPTED),
     Case("organizations.1.fabric", ..., REFUSED),
+    Case("organizations.1.fabric.msp_id", "Org2MSP", REFUSED),
+    Case("organizations.1.fabric.msp_id", "carrierMSP", RUN_ONLY),
     Case("organizations.1.fabric.users.0.name", "alicia", REFUSED),
     Case("organizations.1.fabric.users.0.attributes", {"role": "reader"}, REFUSED),
     Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, Seen("Pod", "fabric-ca-admin"), apart=True),

@@ -110,11 +110,11 @@ def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath)
             continue
         for definition in names.split_by_channel(network, chaincode):
             if definition.organizations:
-                yield from _check_policy(policy, definition, here)
+                yield from _check_policy(network, policy, definition, here)
 
 
-def _check_policy(policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[Problem]:
-    msps = [f"{name}MSP" for name in definition.organizations]
+def _check_policy(network: Network, policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[Problem]:
+    msps = [names.find_msp_id(names.list_stated_ids(network), name) for name in definition.organizations]
     reasons = []
     for principal in dict.fromkeys(policy.list_principals()):
         if principal.msp not in msps:

@@ -13,7 +13,14 @@ from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_eff
 from bevel_tui.platforms.fabric.channel_members import UnsignedUpdate, Update, find_owner, list_orderers, majority
 from bevel_tui.platforms.fabric.history import Channels, list_organizations_with_keys, plan_changes, read_facts
 from bevel_tui.platforms.fabric.images import read_version
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, read_state_database
+from bevel_tui.platforms.fabric.names import (
+    channels,
+    fabric_roles,
+    find_msp_id,
+    has_system_channel,
+    list_stated_ids,
+    read_state_database,
+)
 from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
 
@@ -23,6 +30,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
     yield from check_version(past, wanted)
     yield from check_state_database(past, wanted)
+    yield from _check_msp_ids(past, facts, wanted)
     yield from _check_orderer_counts(past, facts, wanted)
     for channel in channels(wanted):
         if channel.name in facts.participants:
@@ -37,6 +45,21 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
 
 def _make_refusal(channel: str, code: str, before: str, after: str, reason: str) -> Effect:
     return Effect(f"channel {channel}", before, after, "risk", f"{CHANNEL}{channel}", reason, code, channel)
+
+
+def _check_msp_ids(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:
+    """An id stays with its organization. The preset of an adopted one may come to state the id that it has."""
+    former_ids, ids = {**facts.msp_ids, **list_stated_ids(past.applied)}, list_stated_ids(wanted)
+    with_keys = list_organizations_with_keys(past)
+    known_names = with_keys | {update.organization for update in facts.updates}
+    owners = {find_msp_id(former_ids, name): name for name in sorted(known_names)}
+    for index, organization in enumerate(wanted.organizations):
+        name, path = organization.name, f"organizations[{index}].fabric.msp_id"
+        former, msp = find_msp_id(former_ids, name), find_msp_id(ids, name)
+        if name in with_keys and former != msp and organization.state == "new":
+            yield Effect(path, former, msp, "found", GENESIS, f"the channels and their blocks know {name} by this id")
+        elif owners.get(msp, name) != name:
+            yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks know {owners[msp]} by this id")
 
 
 def _check_orderer_counts(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:

@@ -7,7 +7,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.fabric.names import channels, fabric_roles
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_stated_ids
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Endpoint
 
@@ -47,7 +47,7 @@ def _make_profile(
     orderers = [e for e in nodes if not e.release.startswith("peer")]
     authorities = [e for e in _select_endpoints(endpoints, "fabric-ca") if e.organization == organization.name]
     joined = [channel for channel in channels(network) if organization.name in channel.participants]
-    msp = f"{organization.name}MSP"
+    msp = find_msp_id(list_stated_ids(network), organization.name)
     return {
         "name": f"{network.name}-{organization.name}",
         "version": "1.0.0",

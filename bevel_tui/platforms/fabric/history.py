@@ -28,7 +28,7 @@ from bevel_tui.platforms.fabric.channel_members import (
 )
 from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions
-from bevel_tui.platforms.fabric.names import channels, releases_by_role
+from bevel_tui.platforms.fabric.names import channels, list_stated_ids, releases_by_role
 from bevel_tui.records.network import Network, Organization
 
 Releases = Mapping[str, Installed]
@@ -49,6 +49,8 @@ class Channels:
     used_numbers: Mapping[str, int] = field(default_factory=dict)
     #: an earlier version stored the record, which does not tell plans from facts
     is_presumed: bool = False
+    #: `list_stated_ids`, with organizations that have left: the updates that remove them need their ids
+    msp_ids: Mapping[str, str] = field(default_factory=dict)
 
     def list_members(self, channel: str) -> tuple[str, ...]:
         """The organizations in a channel's configuration."""
@@ -122,6 +124,7 @@ def plan_changes(past: Past, network: Network) -> tuple[Channels, UpdatePlanner]
         committed.plan_definitions(facts.definitions, network),
         {**facts.new_channels, **new_channels},
         used_numbers,
+        msp_ids={name: msp for name, msp in facts.msp_ids.items() if name not in names} | list_stated_ids(network),
     )
     return ledger, planner
 
@@ -216,7 +219,7 @@ def _settle_definitions(past: Past, releases: Releases, definitions: Definitions
         commit, first_call = jobs.get(("fabric-chaincode-commit", place)), jobs.get(("fabric-chaincode-invoke", place))
         if tried.state == "done" or (channels_of(past).is_presumed and commit is None):
             settled[place] = replace(tried, state="done")
-        elif definition := committed.settle_definition(tried, commit or _UNSEEN):
+        elif definition := committed.settle_definition(tried, commit or _UNSEEN, channels_of(past).msp_ids):
             settled[place] = definition
         # the release of an earlier definition may be done
         if place in settled and first_call and (first_call.progress != "done" or tried.state != "done"):
@@ -259,6 +262,7 @@ def to_data(ledger: Channels) -> dict[str, str]:
         "open_updates": {update.release: _dump_state(update) for update in ledger.updates if update.state != "done"},
         "new_channels": ledger.new_channels,
         "used_numbers": ledger.used_numbers,
+        **({"msp_ids": ledger.msp_ids} if ledger.msp_ids else {}),
     }
     return {
         "channels.json": _to_json(ledger.participants),
@@ -313,6 +317,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> Channels:
         {place: committed.load_definition(entry) for place, entry in facts["definitions"].items()},
         facts["new_channels"],
         facts["used_numbers"],
+        msp_ids=facts.get("msp_ids", {}),
     )
 
 

@@ -23,6 +23,22 @@ def fabric_roles(organization: Organization) -> FabricRoles:
     return organization.nodes("fabric", FabricRoles)
 
 
+def list_stated_ids(network: Network) -> dict[str, str]:
+    """The MSP ids that differ from those of Bevel's charts, by organization."""
+    ids = {organization.name: fabric_roles(organization).msp_id for organization in network.organizations}
+    return {name: stated for name, stated in ids.items() if stated and stated != find_msp_id({}, name)}
+
+
+def find_msp_id(stated_ids: Mapping[str, str], organization: str) -> str:
+    """The MSP id of an organization, also of one that has left. `stated_ids` are from `list_stated_ids`."""
+    return stated_ids.get(organization, f"{organization}MSP")
+
+
+def find_msp_owner(stated_ids: Mapping[str, str], msp: str) -> str:
+    """The reverse of `find_msp_id`."""
+    return next((name for name, stated in stated_ids.items() if stated == msp), msp.removesuffix("MSP"))
+
+
 def orderer_name(network: Network, organization: Organization, index: int) -> str:
     """The founder's orderers are called ``orderer1``..., those of others ``orderer-<org>-1``.
 

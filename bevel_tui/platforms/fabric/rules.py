@@ -50,6 +50,19 @@ def msp_is_a_word(network: Network) -> Iterator[Problem]:
             )
 
 
+def check_msp_ids(network: Network) -> Iterator[Problem]:
+    """A channel tells its organizations apart by their MSP ids."""
+    if not isinstance(network.platform, Fabric):
+        return
+    stated_ids = names.list_stated_ids(network)
+    owners: dict[str, str] = {}
+    for i, organization in enumerate(network.organizations):
+        msp = names.find_msp_id(stated_ids, organization.name)
+        if owners.setdefault(msp, organization.name) != organization.name:
+            path = ("organizations", i, "fabric", "msp_id")
+            yield error("organization-msp", path, f"{owners[msp]} has the MSP id {msp} too; choose another one")
+
+
 def check_orderers(network: Network) -> Iterator[Problem]:
     """The first organization needs orderers, and others can have some. All orderers form one Raft cluster.
 
@@ -230,6 +243,7 @@ RULES = (
     check_console_route,
     names_fit,
     msp_is_a_word,
+    check_msp_ids,
     check_ca_names,
     check_orderers,
     check_nodes,

@@ -322,6 +322,14 @@ class FabricRoles(Model):
     peers: Annotated[int, Field(ge=0, le=20)] = Field(
         1, description="Number of peers. The first peer is the anchor peer."
     )
+    # Bevel's Job for the anchor peer uses the id as a bare key in a jq path [fabric-channel-join/templates/anchorpeer.yaml]
+    msp_id: Annotated[str, Field(max_length=64, pattern=r"^[A-Za-z][A-Za-z0-9]*$", examples=["Org1MSP"])] | None = (
+        Field(
+            None,
+            description="The organization's id in channels, policies and chaincodes. Default: its name followed by `MSP`. "
+            "You cannot change it later.",
+        )
+    )
     cli: bool = Field(False, description="Whether to run a pod with Fabric's command-line tools.")
     console: bool = Field(
         False,

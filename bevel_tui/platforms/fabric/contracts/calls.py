@@ -14,7 +14,15 @@ from bevel_tui.platforms.fabric.contracts.gateway import Committed, Gateway, ope
 from bevel_tui.platforms.fabric.contracts.messages import Proposal
 from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
-from bevel_tui.platforms.fabric.names import chaincodes, channels, has_system_channel, split_by_channel
+from bevel_tui.platforms.fabric.names import (
+    chaincodes,
+    channels,
+    find_msp_id,
+    find_msp_owner,
+    has_system_channel,
+    list_stated_ids,
+    split_by_channel,
+)
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
 from bevel_tui.protobuf import encode, read_fields, read_number, read_text
 from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, ContractResult, ContractSource
@@ -76,7 +84,7 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
 async def query(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
     """Call a function at one peer."""
     channel, organization = _choose_place(network, access, call)
-    proposal = _make_proposal(call, channel)
+    proposal = _make_proposal(network, call, channel)
     async with open_gateway(network, access, organization, call.user) as gateway:
         await _require_chaincode(network, gateway, proposal)
         payload = await gateway.evaluate(proposal)
@@ -86,7 +94,7 @@ async def query(network: Network, access: ContractAccess, call: ContractCall) ->
 async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
     """Send a transaction, and wait until the organization's peer has committed it."""
     channel, organization = _choose_place(network, access, call)
-    proposal = _make_proposal(call, channel)
+    proposal = _make_proposal(network, call, channel)
     async with open_gateway(network, access, organization, call.user) as gateway:
         if call.contract:
             await _require_chaincode(network, gateway, proposal)
@@ -100,7 +108,9 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
         transaction=committed.transaction,
         block=committed.block,
         events=(ContractEvent(name=event_name, values=decode_payload(event_payload)),) if event_name else (),
-        details={"endorsers": tuple(sorted(msp.removesuffix("MSP") for msp in endorsed.endorsers))},
+        details={
+            "endorsers": tuple(sorted(find_msp_owner(list_stated_ids(network), msp) for msp in endorsed.endorsers))
+        },
     )
 
 
@@ -161,14 +171,14 @@ def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel)
     return next((definition.organizations for definition in definitions if definition.channel == channel.name), ())
 
 
-def _make_proposal(call: ContractCall, channel: Channel) -> Proposal:
+def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Proposal:
     if call.contract and not call.function:
         raise BevelError(Code.USAGE, f"A call of {printable(call.contract)} needs the name of a function.")
     for name in call.endorsers:
         if name not in channel.participants:
             message = f"{printable(name)} cannot endorse, because it does not participate in channel {channel.name}."
             raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(channel.participants)}.")
-    endorsers = [f"{name}MSP" for name in dict.fromkeys(call.endorsers)]
+    endorsers = [find_msp_id(list_stated_ids(network), name) for name in dict.fromkeys(call.endorsers)]
     return Proposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
 
 

@@ -11,7 +11,7 @@ from pydantic import ValidationError
 
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.definitions.sources import locate_source, read_source
-from bevel_tui.platforms.fabric.names import chaincodes
+from bevel_tui.platforms.fabric.names import chaincodes, list_stated_ids
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import View
 from bevel_tui.records.contracts import ContractSource
@@ -84,10 +84,10 @@ def _read_request(network: Network, source: ContractSource, name: str) -> dict[s
     if source.collections is not None:
         try:
             fields["collections"] = parse_collections(
-                text_files.decode(text_files.read_bytes(source.collections, 1 << 20))
+                text_files.decode(text_files.read_bytes(source.collections, 1 << 20)), list_stated_ids(network)
             )
         except (OSError, ValueError, text_files.TooLargeError, text_files.NotTextError) as error:
-            message = f"{source.collections} does not describe private data collections: {error}."
+            message = f"{source.collections} does not describe private data collections of this network: {error}."
             raise BevelError(
                 Code.USAGE, message, remedy="Specify a file in the format of Fabric's collections_config.json."
             ) from None

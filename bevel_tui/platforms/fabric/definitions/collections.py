@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
+from bevel_tui.platforms.fabric.names import find_msp_id, find_msp_owner
 from bevel_tui.platforms.fabric.settings import Collection
 
 #: Fabric's key -> the preset's field, and the value that Fabric uses without the key
@@ -19,11 +20,11 @@ _KEYS: dict[str, tuple[str, Any]] = {
 }
 
 
-def format_collections(collections: Iterable[Collection]) -> str:
+def format_collections(collections: Iterable[Collection], stated_ids: Mapping[str, str] | None = None) -> str:
     """The content of the file, in one line."""
     entries = []
     for collection in collections:
-        members = ",".join(f"'{name}MSP.member'" for name in collection.organizations)
+        members = ",".join(f"'{find_msp_id(stated_ids or {}, name)}.member'" for name in collection.organizations)
         entry: dict[str, Any] = {"name": collection.name, "policy": f"OR({members})"}
         entry |= {key: getattr(collection, field) for key, (field, _) in _KEYS.items()}
         if collection.endorsement:
@@ -32,7 +33,7 @@ def format_collections(collections: Iterable[Collection]) -> str:
     return json.dumps(entries)
 
 
-def parse_collections(text: str) -> list[dict[str, Any]]:
+def parse_collections(text: str, stated_ids: Mapping[str, str] | None = None) -> list[dict[str, Any]]:
     """The collections in a file, as data for `Collection`. Raises ValueError with a sentence for users."""
     try:
         entries = json.loads(text)
@@ -40,16 +41,23 @@ def parse_collections(text: str) -> list[dict[str, Any]]:
         raise ValueError(f"it is not JSON: {error}") from None
     if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise ValueError("it is not a list of collections")
-    return [_parse_collection(entry) for entry in entries]
+    return [_parse_collection(entry, stated_ids or {}) for entry in entries]
 
 
-def _parse_collection(entry: dict[str, Any]) -> dict[str, Any]:
+def _parse_collection(entry: dict[str, Any], stated_ids: Mapping[str, str]) -> dict[str, Any]:
     name = entry.get("name")
     try:
         principals = parse_policy(str(entry.get("policy", ""))[:2000]).list_principals()
     except ValueError as error:
         raise ValueError(f"the policy of collection {name} is not valid: {error}") from None
-    organizations = dict.fromkeys(principal.msp.removesuffix("MSP").lower() for principal in principals)
+    organizations = {find_msp_owner(stated_ids, principal.msp).lower(): principal.msp for principal in principals}
+    for organization, msp in organizations.items():
+        # chaincodes build such names from the caller's id, and Fabric cannot remove a collection
+        if msp in str(name) and msp != find_msp_id(stated_ids, organization):
+            raise ValueError(
+                f"collection {name} is named after {msp}, but no organization has this MSP id; correct the name and "
+                f"the policy, or deploy a network with `fabric.msp_id: {msp}`, such as the preset fabric-test-network"
+            )
     collection = {"name": name, "organizations": tuple(organizations)}
     collection |= {field: entry.get(key, default) for key, (field, default) in _KEYS.items()}
     endorsement = entry.get("endorsementPolicy")

@@ -110,11 +110,11 @@ def presume_definitions(numbers: Definitions, applied: Network) -> dict[str, Def
     return definitions
 
 
-def settle_definition(tried: Definition, commit: Installed) -> Definition | None:
+def settle_definition(tried: Definition, commit: Installed, stated_ids: Mapping[str, str]) -> Definition | None:
     """What the record contains after an incomplete run. `commit` is the release that commits it."""
     if commit.progress == "absent":
         return tried if tried.state == "unknown" else tried.replaces
-    installed = _read_values(commit.values, tried)
+    installed = _read_values(commit.values, tried, stated_ids)
     if installed is None:
         return replace(tried, state="unknown")
     if (installed.sequence, installed.version) == (tried.sequence, tried.version or installed.version):
@@ -128,12 +128,12 @@ def settle_definition(tried: Definition, commit: Installed) -> Definition | None
     return tried.replaces or replace(installed, state="done" if commit.progress == "done" else "unknown")
 
 
-def _read_values(values: Mapping[str, Any], tried: Definition) -> Definition | None:
+def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mapping[str, str]) -> Definition | None:
     """The definition in the values of a commit release. None if they cannot be read."""
     try:
         stated = values["chaincode"]
         encoded = stated["pdc"].get("collectionsconfig")
-        collections = parse_collections(base64.b64decode(encoded).decode()) if encoded else []
+        collections = parse_collections(base64.b64decode(encoded).decode(), stated_ids) if encoded else []
         return replace(
             tried,
             sequence=tried.sequence and int(stated["sequence"]) + tried.first - 1,

@@ -118,6 +118,8 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
         ]
     elif roles.cli:
         writing.lose(("organizations", index, "fabric", "cli"), "needs a peer, but this organization has no peers")
+    if roles.msp_id is not None:
+        writing.lose(("organizations", index, "fabric", "msp_id"), f"Bevel's playbooks use {organization.name}MSP")
     settings = {
         **place,
         "subject": writing.subject(organization),

@@ -9,6 +9,7 @@ from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
 from bevel_tui.platforms.fabric.patch_names import (
     EVERY_ORDERER,
     FOREIGN_ORDERERS,
+    MSP_IDS,
     ONE_JOIN_JOB,
     PEER_WAIT,
 )
@@ -37,6 +38,23 @@ def foreign_orderers(tree: Tree) -> Tree:
         r"\1mkdir -p \3\n\1\2\3\4\n",
         what="a certificate written for an orderer",
     )
+
+
+@define_patch(MSP_IDS, "fabric-genesis")
+def use_stated_ids(tree: Tree) -> Tree:
+    """Take MSP ids from the value ``mspIds``. The chart appends ``MSP`` to each organization's name.
+
+    [fabric-genesis/files/configtx_2_2.tpl, configtx_2_5.tpl; templates/job.yaml]
+    """
+    stated = rb'{{ get $.Values.mspIds \1 | default (print \1 "MSP") }}'
+    patched = dict(tree)
+    for path in ("files/configtx_2_2.tpl", "files/configtx_2_5.tpl", "templates/job.yaml"):
+        # without quotes, YAML reads an id such as NO as a boolean
+        quoted = re.sub(rb"(?m)(?<=: )\{\{ \$org\.name \}\}MSP$", rb'"\g<0>"', tree.get(path, b""))
+        patched[path], count = re.subn(rb"\{\{ (\$org\.name|\$participant)(?: \| lower)? \}\}MSP\b", stated, quoted)
+        if not count:
+            raise UnexpectedError(f"no MSP id in {path}")
+    return patched
 
 
 @define_patch(EVERY_ORDERER, "fabric-osnadmin-channel-create")

@@ -17,6 +17,7 @@ MAKERS_TOOLS, MAKERS_NODES, WITHOUT_GRPC_WEB = "makers' tools", "makers' nodes",
 FIRST, UTF8_SUBJECT, CLI, CHAINCODE_SERVERS, WITHOUT_DOCKER = "first", "UTF-8", "CLI", "servers", "without Docker"
 # traits of a channel's Job. The founder's genesis makes blocks; that of a newcomer only describes it
 MAKES_BLOCKS, FOREIGN_ORDERERS, SETS_ANCHOR = "makes blocks", "other organizations order", "sets the anchor peer"
+STATED_IDS = "the preset states MSP ids"
 # traits of a chaincode's release
 FROM_FOLDER, COLLECTIONS, LATER_CHANNEL = "from a folder", "collections", "not its first channel"
 
@@ -60,6 +61,7 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
         (patch_names.OWN_PROGRAMS, MAKES_BLOCKS),
         (patch_names.FOREIGN_ORDERERS, FOREIGN_ORDERERS),
         _VAULT,
+        (patch_names.MSP_IDS, STATED_IDS),
     ),
     "fabric-osnadmin-channel-create": ((patch_names.EVERY_ORDERER,),),
     "fabric-channel-join": ((patch_names.PEER_WAIT,), (patch_names.ONE_JOIN_JOB, SETS_ANCHOR)),

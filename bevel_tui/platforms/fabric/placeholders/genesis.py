@@ -9,6 +9,7 @@ from typing import Any
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, channel_participation, fullname
+from bevel_tui.platforms.fabric.names import find_msp_id
 from bevel_tui.platforms.fabric.patch_names import FOREIGN_ORDERERS
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.pod_behaviour import ChartFile
@@ -123,12 +124,16 @@ def _genesis_script(chart: Chart) -> list[str]:
         line
         for new in (chart.value("newOrgs", ()) if chart.on("add_new_org") else ())
         for line in (
-            f"configtxgen -printOrg {new['name']}MSP > {new['name']}_new.json",
+            f"configtxgen -printOrg {find_msp_id(chart.value('mspIds', {}), new['name'])} > {new['name']}_new.json",
             f"writeNewOrg {new['name']}-new-data {new['name']}_new.json",
         )
     ]
     if not channel_participation(chart.text("global.version", "2.5.4")):
-        return [*lines, *_transaction_script(channels, system=chart.on("settings.generateGenesis", True)), *newcomers]
+        return [
+            *lines,
+            *_transaction_script(chart, channels, system=chart.on("settings.generateGenesis", True)),
+            *newcomers,
+        ]
     for channel in channels:
         name = channel["name"]
         lines.append(
@@ -138,7 +143,7 @@ def _genesis_script(chart: Chart) -> list[str]:
     return [*lines, *newcomers]
 
 
-def _transaction_script(channels: Sequence[Mapping[str, Any]], *, system: bool) -> list[str]:
+def _transaction_script(chart: Chart, channels: Sequence[Mapping[str, Any]], *, system: bool) -> list[str]:
     """2.2: the system channel's block, and for each channel the transactions that create it and set its anchors."""
     lines = []
     if system:
@@ -150,9 +155,8 @@ def _transaction_script(channels: Sequence[Mapping[str, Any]], *, system: bool) 
         lines.append(f"writeSafeSecret {name}-channeltx {name}.tx")
         for participant in channel["participants"]:
             file = f"{name}{participant}MSPAnchor.tx"
-            lines.append(
-                f"configtxgen -profile {name} -channelID {name} -asOrg {participant}MSP -outputAnchorPeersUpdate {file}"
-            )
+            msp = find_msp_id(chart.value("mspIds", {}), participant)
+            lines.append(f"configtxgen -profile {name} -channelID {name} -asOrg {msp} -outputAnchorPeersUpdate {file}")
             lines.append(f"writeSafeSecret {name}-{participant}-anchortx {file}")
     return lines
 
@@ -167,8 +171,8 @@ def _make_configtx(chart: Chart) -> str:
         orderers = organization.get("orderers") or ()
         anchors = [peer["peerAddress"].split(":") for peer in organization.get("peers") or ()]
         organizations[name] = {
-            "Name": f"{name}MSP",
-            "ID": f"{name}MSP",
+            "Name": find_msp_id(chart.value("mspIds", {}), name),
+            "ID": find_msp_id(chart.value("mspIds", {}), name),
             "MSPDir": f"./crypto-config/organizations/{name}/msp",
             **({"OrdererEndpoints": [orderer["ordererAddress"] for orderer in orderers]} if orderers else {}),
             **({} if modern else {"AnchorPeers": [{"Host": host, "Port": int(port)} for host, port in anchors]}),

@@ -23,7 +23,7 @@ from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, KEPT_AP
 from bevel_tui.platforms.fabric.simulated.blocks import PEER_PORT, RunningNode, running_nodes
 from bevel_tui.platforms.fabric.simulated.channels import peer_certificate
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Ledgers, Package, digest
-from bevel_tui.platforms.fabric.simulated.written_blocks import write_call, write_definition
+from bevel_tui.platforms.fabric.simulated.written_blocks import identify_node, write_call, write_definition
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import World
@@ -253,7 +253,8 @@ async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
         file = f"{_FOLDER}/endorsers/{name}/msp/cacerts/ca.crt"
         if file not in context.files:
             raise context.fail(f"Error: failed to read TLS root cert file: open {file}: no such file or directory")
-        endorsers.append((f"{name}MSP", await _connect_peer(context, address, context.files[file])))
+        peer = await _connect_peer(context, address, context.files[file])
+        endorsers.append((identify_node(context.world, peer, PEER_PORT)[0], peer))
     return endorsers
 
 

@@ -50,12 +50,13 @@ async def _write_config_map(context: PodContext, name: str, document: dict[str, 
 
 async def _write_definition(context: PodContext, name: str, members: dict[str, dict[str, Any]]) -> None:
     """``configtxgen -printOrg``: an organization's part of a channel's configuration."""
-    if name not in members:
-        raise context.fail(f"[common.tools.configtxgen] doPrintOrg -> FATA Organization {name}MSP not found")
+    (msp,) = _find_names(rf"-printOrg (\S+) > {name}_new", context)
+    if name not in members or _read_owners(context).get(msp) != name:
+        raise context.fail(f"[common.tools.configtxgen] doPrintOrg -> FATA Organization {msp} not found")
     member = members[name]
     document = {
         "simulated": True,
-        "organization": f"{name}MSP",
+        "organization": msp,
         **{k: member[k] for k in ("ca", "authority", "admin", "config")},
     }
     if await context.read("ConfigMap", f"{name}-new-data") is None:
@@ -93,14 +94,14 @@ async def _write_transactions(
             {"simulated": True, "channel": channel, "consortium": profile.get("Consortium"), "application": names},
         )
         for organization in application:
-            owner = organization["Name"].removesuffix("MSP")
+            owner = _read_owners(context)[organization["Name"]]
             anchors = [f"{a['Host']}:{a['Port']}" for a in organization.get("AnchorPeers") or ()]
             if not anchors:
                 raise context.fail(
                     "[common.tools.configtxgen] doOutputAnchorPeersUpdate -> FATA no anchor peers for "
                     f"{organization['Name']}"
                 )
-            document = {"simulated": True, "channel": channel, "organization": f"{owner}MSP", "anchors": anchors}
+            document = {"simulated": True, "channel": channel, "organization": organization["Name"], "anchors": anchors}
             await _write_config_map(context, f"{channel}-{owner}-anchortx", document)
 
 
@@ -188,6 +189,12 @@ def _read_profiles(context: PodContext) -> dict[str, Any]:
         ) from None
 
 
+def _read_owners(context: PodContext) -> dict[str, str]:
+    """The organization whose folder has the certificates of each MSP."""
+    organizations = yaml.safe_load(context.text("/templates/configtx.yaml"))["Organizations"]
+    return {organization["Name"]: organization["MSPDir"].split("/")[-2] for organization in organizations}
+
+
 def _make_block(
     context: PodContext, channel: str, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
 ) -> dict[str, Any]:
@@ -200,8 +207,9 @@ def _make_block(
     if participants is None:
         participants = [o["Name"] for o in (profile.get("Application") or {}).get("Organizations") or ()]
     orderers = [o["Name"] for o in ordering.get("Organizations") or ()]
+    owners = _read_owners(context)
     for name in [*participants, *orderers]:
-        if name.removesuffix("MSP") not in members:
+        if owners[name] not in members:
             raise context.fail(
                 f"[common.tools.configtxgen] func1 -> PANI Error loading MSP configuration for org: {name}"
             )
@@ -216,7 +224,7 @@ def _make_block(
                 "no such file or directory"
             )
         block_consenters.append({"host": consenter["Host"], "port": consenter["Port"], "certificate": certificate})
-    used = {name: members[name.removesuffix("MSP")] for name in dict.fromkeys([*participants, *orderers])}
+    used = {name: members[owners[name]] for name in dict.fromkeys([*participants, *orderers])}
     return {
         "simulated": True,
         "channel": channel,

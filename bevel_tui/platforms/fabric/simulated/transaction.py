@@ -8,7 +8,7 @@ import json
 from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.chaincode import call_chaincode, is_endorsed
 from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, digest
-from bevel_tui.platforms.fabric.simulated.written_blocks import write_call
+from bevel_tui.platforms.fabric.simulated.written_blocks import identify_node, write_call
 from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
@@ -44,7 +44,8 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     if blocks.find_leader(world, channel, orderers) is None:
         raise context.fail("got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
-    if not is_endorsed(channel, channel.committed[name], [f"{endorser.partition('=')[0]}MSP" for endorser in peers]):
+    endorsers = [identify_node(world, peer, blocks.PEER_PORT)[0] for peer in peers.values()]
+    if not is_endorsed(channel, channel.committed[name], endorsers):
         raise context.fail("transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
     begun, number = world.clock.now(), channel.height
     arguments = json.loads(context.env["CALL"] or context.env["METADATA"])["Args"]

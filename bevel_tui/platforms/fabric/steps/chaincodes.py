@@ -30,7 +30,12 @@ from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
-from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role, split_by_channel
+from bevel_tui.platforms.fabric.names import (
+    chaincodes,
+    list_stated_ids,
+    releases_by_role,
+    split_by_channel,
+)
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
@@ -341,7 +346,7 @@ class Chaincodes(View):
         private_data: dict[str, Any] = {"enabled": bool(chaincode.collections)}
         if chaincode.collections:
             private_data["collectionsconfig"] = base64.b64encode(
-                format_collections(chaincode.collections).encode()
+                format_collections(chaincode.collections, list_stated_ids(self.network)).encode()
             ).decode()
         return {
             "sequence": chaincode.sequence,

@@ -25,7 +25,7 @@ from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart, placeholders
 from bevel_tui.platforms.fabric.channel_members import Update, majority
 from bevel_tui.platforms.fabric.history import channels_of
-from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_stated_ids
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
@@ -52,6 +52,10 @@ class Signatures(View):
     def organization(self, name: str) -> Organization | None:
         """The organization with this name, if it is still in the network."""
         return next((o for o in self.network.organizations if o.name == name), None)
+
+    def find_member(self, update: Update) -> str:
+        """The MSP id of the update's organization."""
+        return find_msp_id(list_stated_ids(self.network), update.organization)
 
     def signers(self, update: Update) -> tuple[Organization, ...]:
         """The signers that are still in the network."""
@@ -92,7 +96,7 @@ class Signatures(View):
             needs = [self.step_id(signer, peer), *channel_step_ids, *((previous,) if previous else ())]
             update_values = {
                 "channel": update.channel,
-                "member": f"{update.organization}MSP",
+                "member": self.find_member(update),
                 "joins": update.joins,
                 "makes": previous_signing is None,
                 "submits": index == len(signers) - 1,
@@ -223,6 +227,10 @@ class Updates(Signatures):
 
     past: Past
 
+    def find_member(self, update: Update) -> str:
+        """The record also has the ids of organizations that have left."""
+        return find_msp_id({**channels_of(self.past).msp_ids, **list_stated_ids(self.network)}, update.organization)
+
     @property
     def updates(self) -> list[Update]:
         """The updates of the preset's channels."""
@@ -260,7 +268,7 @@ class Updates(Signatures):
         steps_by_id |= {step.id: step for step in defined.values()}
         previous: dict[str, str] = {}
         removals: dict[str, str] = {}
-        with_leaving = Signatures(self.past.add_leaving(self.network))
+        with_leaving = replace(self, network=self.past.add_leaving(self.network))
         for update in sorted(self.updates, key=lambda u: (u.channel, u.number)):
             is_leaving = self.organization(update.organization) is None
             steps = (self if update.state == "done" else with_leaving).update(

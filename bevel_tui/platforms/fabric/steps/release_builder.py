@@ -13,7 +13,14 @@ from bevel_tui.platforms.common.organizations import domain_of, founder, namespa
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS, fullname
 from bevel_tui.platforms.fabric.images import chart_version
-from bevel_tui.platforms.fabric.names import chaincodes, fabric_roles, has_system_channel, releases_by_role
+from bevel_tui.platforms.fabric.names import (
+    chaincodes,
+    fabric_roles,
+    find_msp_id,
+    has_system_channel,
+    list_stated_ids,
+    releases_by_role,
+)
 from bevel_tui.platforms.fabric.patch_names import METRICS
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.placeholders import manifests
@@ -35,8 +42,8 @@ ACCOUNT = "vault-auth"
 
 
 def msp_id(organization: Organization) -> str:
-    """The organization's MSP id, in the genesis chart's spelling."""
-    return f"{organization.name}MSP"
+    """The organization's MSP id."""
+    return fabric_roles(organization).msp_id or find_msp_id({}, organization.name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,7 +174,10 @@ class View:
         """
         if release.role in WITH_INGRESS and (ingress_class := self.ingress_class(organization)) != "haproxy":
             values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
+        if release.chart == "fabric-genesis" and (stated_ids := list_stated_ids(self.network)):
+            values["mspIds"] = stated_ids
         conditions = {
+            table.STATED_IDS: "mspIds" in values,
             table.CLOSED: organization.is_closed,
             table.EXPOSED: self.exposed,
             table.OTHER_INGRESS: self.ingress_class(organization) != "haproxy",

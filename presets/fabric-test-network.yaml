@@ -1,0 +1,52 @@
+# yaml-language-server: $schema=../docs/preset.schema.json
+#
+# The organizations and the channel of Fabric's test network over two clusters, for the chaincodes of fabric-samples.
+# Many of them work only with the ids Org1MSP and Org2MSP. One orderer tolerates no failure.
+# Try it without any cluster:      bevel-tui deploy --preset fabric-test-network --sandbox
+# To make it yours, copy this file and change the contexts and domains.
+apiVersion: bevel-tui/v1
+kind: Network
+name: fabric-test-network
+
+platform:
+  type: fabric
+  channels:
+    - name: mychannel
+      participants: [org1, org2]
+      batch: {timeout: 250ms, max_messages: 500}
+
+gateway:
+  type: haproxy
+
+clusters:
+  - name: east
+    context: bevel-east
+    domain: east.example.test
+  - name: west
+    context: bevel-west
+    domain: west.example.test
+
+dns:
+  mode: manual
+
+organizations:
+  - name: orderer
+    cluster: east
+    fabric:
+      msp_id: OrdererMSP
+      orderers: 1
+      peers: 0
+  - name: org1
+    cluster: east
+    fabric:
+      msp_id: Org1MSP
+      users:
+        - name: user1
+        - name: creator1
+          attributes: {abac.creator: "true"} # for the sample asset-transfer-abac
+  - name: org2
+    cluster: west
+    fabric:
+      msp_id: Org2MSP
+      users:
+        - name: user1
