@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
@@ -15,7 +15,12 @@ if TYPE_CHECKING:
 
 
 async def due_renewals(
-    network: Network, within: float, *, authorities: bool = False, kubeconfig: str | None = None
+    network: Network,
+    within: float,
+    *,
+    authorities: bool = False,
+    kubeconfig: str | None = None,
+    new_keys: Sequence[str] = (),
 ) -> tuple[Renewal, ...]:
     """What `renew` would do about certificates that end within so many seconds, and with `authorities` about those of CAs
     whenever they end. Nothing is changed. Raises BevelError."""
@@ -26,7 +31,7 @@ async def due_renewals(
 
     network = await resolve_running(network, kubeconfig)
     try:
-        return await find_due_renewals(network, RenewalScope(within, authorities), kubeconfig)
+        return await find_due_renewals(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig)
     except ApiError as error:
         raise cluster_error(None, error) from None
 
@@ -38,12 +43,15 @@ async def renew(
     authorities: bool = False,
     kubeconfig: str | None = None,
     cancel: Cancellation | None = None,
+    new_keys: Sequence[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
     """Renew the certificates of this operator's organizations that end within so many seconds, one node at a time.
 
     The CA of a Fabric organization is renewed with them where less than a year and a half of it is left, and always with
     `authorities`. Raises BevelError: lease-held, interrupted between two identities, step-failed when a node does not work
     with its new certificates. Run again, it goes on where it stopped.
+
+    With `new_keys` (``USER`` or ``ORGANIZATION/USER``), only these users get new keys, and their certificates are revoked.
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.kube.client import ApiError
@@ -52,7 +60,9 @@ async def renew(
 
     network = await resolve_running(network, kubeconfig)
     try:
-        async with aclosing(run(network, RenewalScope(within, authorities), kubeconfig, cancel)) as renewals:
+        async with aclosing(
+            run(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig, cancel)
+        ) as renewals:
             async for renewal in renewals:
                 yield renewal
     except ApiError as error:  # for example, the login has expired

@@ -16,9 +16,9 @@ from bevel_tui.backup.completeness import plan_steps, produced_objects
 from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.state.fingerprints import list_password_secrets
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Object, get_annotations
 
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 #: prefixes of labels and annotations on objects that a controller writes into every namespace and repairs there: Istio,
@@ -58,6 +58,8 @@ def contradicts(saved: Object, present: Object, identity: Identity | None) -> bo
     """
     meta = saved["metadata"]
     if meta.get("namespace") == HOME or is_of_controller(present):
+        return False
+    if USER_STATE in get_annotations(present):  # a user's keys can be replaced
         return False
     if identity is not None and saved["kind"] == "ConfigMap" and meta["name"] not in identity.genesis:
         return False

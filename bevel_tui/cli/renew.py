@@ -31,6 +31,13 @@ if TYPE_CHECKING:
     help="Renew certificates that expire within this period.",
 )
 @click.option("--ca", is_flag=True, help="Also renew the CA certificates, regardless of when they expire.")
+@click.option(
+    "--new-key",
+    "new_keys",
+    metavar="[ORGANIZATION/]USER",
+    multiple=True,
+    help="Only replace this user's keys, and revoke all its certificates. Repeatable.",
+)
 @click.option("--dry-run", is_flag=True, help="Show what would be renewed without making changes.")
 @options.kubeconfig
 @options.yes
@@ -44,13 +51,14 @@ def command(
     own: tuple[str, ...],
     within: float,
     ca: bool,
+    new_keys: tuple[str, ...],
     dry_run: bool,
     kubeconfig: str | None,
     yes: bool,
     output: str,
     color: str,
 ) -> None:
-    """Renew a running network's certificates. The keys do not change.
+    """Renew a running network's certificates. Keys change only with --new-key.
 
     bevel-tui restarts the nodes that use a new certificate. It restarts one orderer at a time, and one peer at a time in each organization.
     If a Fabric node does not rejoin its channels, its old certificate is restored, and the renewal stops.
@@ -64,12 +72,23 @@ def command(
       bevel-tui renew --dry-run
       bevel-tui renew --within 60d --yes
       bevel-tui renew --ca --as carrier
+      bevel-tui renew --new-key carrier/clerk
     """
+    if ca and new_keys:
+        raise click.UsageError("Use either --ca or --new-key.")
     network = options.load_deployed(preset, own)
     ctx.exit(
         asyncio.run(
             _renew_certificates(
-                network, within, kubeconfig, color, ca=ca, dry_run=dry_run, yes=yes, as_json=output == "jsonl"
+                network,
+                within,
+                kubeconfig,
+                color,
+                ca=ca,
+                new_keys=new_keys,
+                dry_run=dry_run,
+                yes=yes,
+                as_json=output == "jsonl",
             )
         )
     )
@@ -82,6 +101,7 @@ async def _renew_certificates(
     color: str,
     *,
     ca: bool,
+    new_keys: tuple[str, ...],
     dry_run: bool,
     yes: bool,
     as_json: bool,
@@ -93,11 +113,11 @@ async def _renew_certificates(
 
     paper = results(colour=color)
     record = platform(network.platform.type)
-    if record.certificates() is None:
+    if record.certificates() is None and not new_keys:
         if not as_json:
             paper.line(f"There is nothing to renew: {record.title} uses keys that never expire.")
         return ExitCode.OK
-    due = await api.due_renewals(network, within, authorities=ca, kubeconfig=kubeconfig)
+    due = await api.due_renewals(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig)
     work = [renewal for renewal in due if renewal.state == "due"]
     if dry_run or not work:
         for renewal in due:
@@ -108,14 +128,19 @@ async def _renew_certificates(
             )
         return ExitCode.OK
     question = f"Renew {len(work)} identities of network {network.name} in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
+    if new_keys:
+        users = ", ".join(f"{user.name} of {user.organization}" for user in work)
+        question = f"Revoke all certificates of {users} in {describe_contexts(network)}, and create new keys?"
     confirm(question, yes=yes)
     with cancel_on_signals() as cancel:
         async with aclosing(
-            api.renew(network, within, authorities=ca, kubeconfig=kubeconfig, cancel=cancel)
+            api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
         ) as renewals:
             async for renewal in renewals:
                 line(paper, renewal, as_json=as_json)
-    if not as_json:
+    if new_keys and not as_json:
+        paper.line("Next, give applications the new keys (`bevel-tui connect`), and make a new backup.")
+    elif not as_json:
         paper.line("bevel-tui renewed all certificates that expire within the specified period.")
         for sentence in list_next_steps(network, work):
             paper.line(sentence)

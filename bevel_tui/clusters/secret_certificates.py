@@ -13,6 +13,8 @@ import struct
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
+from bevel_tui.platforms.common.renewal.renewal_records import REVOKED, USER_STATE
+from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.snapshot import CertificateFacts
 
 if TYPE_CHECKING:
@@ -27,7 +29,7 @@ _JKS = 0xFEEDFEED
 def take_certificates(secret: dict[str, Any]) -> tuple[CertificateFacts, ...]:
     """Return the certificates in a Secret, without duplicates, and remove the Secret's values from `secret`."""
     values: dict[str, str] = secret.pop("data", None) or {}
-    if secret.get("type") in _OTHERS:
+    if secret.get("type") in _OTHERS or get_annotations(secret).get(USER_STATE) == REVOKED:
         return ()
     meta = secret["metadata"]
     certificates = []

@@ -33,6 +33,7 @@ from bevel_tui.deploy.losses.forget_clusters import list_forgotten_clusters
 from bevel_tui.deploy.prepare import judge_again, observe_clusters, prepare_run
 from bevel_tui.deploy.remove.destroy import Removal, found_releases
 from bevel_tui.deploy.remove.rollback import roll_back
+from bevel_tui.deploy.revoke_users import apply_revocations, begin_revocations
 from bevel_tui.deploy.run.network_leases import hold_leases
 from bevel_tui.deploy.run.network_records import (
     are_facts_outdated,
@@ -49,9 +50,10 @@ from bevel_tui.deploy.run.workdir import workdir
 from bevel_tui.deploy.running import stages, volumes
 from bevel_tui.deploy.running.nodes import list_changed_releases
 from bevel_tui.kube.client import ApiError
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import CheckStep, HandoffStep
+from bevel_tui.renewal.expiry_alert import update_expiry_alerts
 
 
 async def deploy_body(run: Run) -> bool:
@@ -98,7 +100,7 @@ async def _deploy(run: Run, ctx: RunContext) -> None:
     repairs = await rerun_jobs_after_volume_loss.find_repairs(
         ctx, returning.lost if returning is not None else LostResults()
     )
-    changing_clusters = _find_changing_clusters(ctx, repairs)
+    changing_clusters = _find_changing_clusters(ctx, repairs) | set(run.history.revoking.values())
     is_changing = bool(changing_clusters or run.history.removals.steps)
     await record_keys.read_before_changes(run, is_changing=is_changing)
     stages.begin_changes(run, is_changing=is_changing)
@@ -112,11 +114,13 @@ async def _deploy(run: Run, ctx: RunContext) -> None:
     await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
     if changing_clusters:
         await _change_clusters(run, ctx, changing_clusters, outdated_records)
-        return
-    if ctx.checks.pending_clusters:
-        ctx.emit(Notice(text=interrupted_checks.AGAIN))
-    await execute_plan(run, ctx)
-    await _clear_marks(run, ctx, ctx.checks.pending_clusters)
+    else:
+        if ctx.checks.pending_clusters:
+            ctx.emit(Notice(text=interrupted_checks.AGAIN))
+        await execute_plan(run, ctx)
+        await _clear_marks(run, ctx, ctx.checks.pending_clusters)
+    if _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set():
+        await update_expiry_alerts(run.network, run.clusters)
 
 
 async def _change_clusters(
@@ -141,7 +145,10 @@ async def _change_clusters(
         ]
         is_complete = False
         try:
+            await begin_revocations(run)
             await _apply_changes(run, ctx)
+            if _has_succeeded(run, checks=False):
+                await _finish_revocations(run)
             is_complete = _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
         finally:
             with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
@@ -152,6 +159,15 @@ async def _change_clusters(
             await roll_back(run, ctx, former_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
+
+
+async def _finish_revocations(run: Run) -> None:
+    """Raises BevelError also after a stop, because the run has no failed step and would count as a success."""
+    if not run.cancel.stopping.is_set():
+        await run.cancel.unless_stopped(apply_revocations(run))
+    if run.cancel.stopping.is_set() and run.history.revoking and not (run.control and run.control.rollback):
+        code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
+        raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
 
 
 def _is_adoption(run: Run) -> bool:

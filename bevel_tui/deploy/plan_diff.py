@@ -38,7 +38,7 @@ from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
-from bevel_tui.records.effects import GENESIS, Effect, make_effect
+from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, make_effect
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
@@ -212,7 +212,8 @@ async def preview_deployment(
             ctx = await compare_run(run, watcher, work)
             changes = tuple(await _list_changes(run, ctx))
             notes, corrections = tuple(describe_maintenance(run.network)), list_available_corrections(ctx.decisions)
-            return Preview(run.history.effects if changes else (), changes, notes, corrections)
+            effects = tuple(effect for effect in run.history.effects if changes or effect.code == USER_STAYS)
+            return Preview(effects, changes, notes, corrections)
     finally:
         await watcher.close()
         await close_connections(run.clusters.values())
@@ -247,6 +248,10 @@ async def _list_changes(run: Run, ctx: RunContext) -> list[Change]:
             "remove",
         )
         for name, organizations in list_forgotten_clusters(run).items()
+    ]
+    all_changes += [
+        Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack")
+        for name in run.history.revoking
     ]
     obstacles = await find_obstacles(ctx)
     run.history.effects += tuple(

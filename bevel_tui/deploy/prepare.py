@@ -25,6 +25,7 @@ from bevel_tui.deploy.permission_review import review_permissions
 from bevel_tui.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.deploy.remove.destroy import found_releases, is_present
 from bevel_tui.deploy.replan import make_final_plan
+from bevel_tui.deploy.revoke_users import plan_revocations
 from bevel_tui.deploy.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.run_context import Checks, Handoffs, RunContext, Schedule, Tools
@@ -81,6 +82,7 @@ async def _judge_decisions(run: Run, ctx: RunContext) -> None:
         node_effects = await read_node_effects(run, ctx)
         run.history.effects += tuple(node_effects)
         run.history.verdicts += loss_gate.judge(list_preset_changes(node_effects, ()), run.options.allow_destructive)
+        await plan_revocations(run, ctx)
 
 
 async def judge_again(run: Run, ctx: RunContext) -> None:

@@ -40,6 +40,8 @@ def text(network: str, preview: Preview) -> str:
     lines = [f"Network {network} matches its preset. Nothing would change."]
     if preview.changes:
         lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
+    else:
+        lines += [f"Warning: {effect}" for effect in preview.effects]
     if preview.corrections:
         lines.append("Available corrections (add --corrections to apply them; nodes restart one at a time):")
     for each in preview.corrections:

@@ -32,13 +32,12 @@ from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 #: `Effect.code` of all effects in this module
 UNAPPLIED = "change-not-applied"
 
-_CA_ADMIN = f"organizations.{NODES}.ca_admin"
+_CA_ADMIN, _USERS = f"organizations.{NODES}.ca_admin", f"organizations.{NODES}.users"
 #: `ChangedField.key` -> what stays. [fabric-ca-server, fabric-catools, bevel-vault-mgmt, the hooks of besu-node]
 READ_ONCE = {
     "organizations.subject": "the certificates of {organizations} keep their subject",
-    f"organizations.{NODES}.users": "the certificate of {before} stays valid until you revoke it (docs/fabric.md)",
-    f"organizations.{NODES}.users.attributes": "the user's certificate keeps its attributes; add a user with another name, "
-    "and revoke this one's certificate (docs/fabric.md)",
+    _USERS: "{organizations} is adopted, so the certificate of {before} stays valid until you revoke it yourself",
+    f"{_USERS}.attributes": "{organizations} is adopted, so the user's certificate keeps its attributes",
     _CA_ADMIN: "the CA of {organizations} keeps its first password until you run `bevel-tui close`",
     "clusters.storage.provisioner": "the volumes of {organizations} stay as they are, and their StorageClasses cannot change",
     "clusters.storage.parameters": "the volumes of {organizations} stay as they are, and their StorageClasses cannot change",
@@ -124,7 +123,9 @@ def _ignores(former: Step, step: Step) -> bool:
 
 
 def _reads_once(step: Step, change: ChangedField) -> bool:
-    """A closed organization's CA sets its passwords whenever it starts."""
+    """A closed organization's CA sets its passwords whenever it starts. `deploy` revokes users unless they are adopted."""
+    if change.key.startswith(_USERS):
+        return isinstance(step, ReleaseStep) and step.decided is not None
     if isinstance(step, SecretStep):
         return bool(step.fixed_reason)
     return isinstance(step, ReleaseStep) and not (change.key == _CA_ADMIN and step.is_closed)

@@ -23,6 +23,10 @@ GENESIS = "genesis"
 CONTRACT = "contract/"
 #: the beginning of the names that overrule the record of one channel
 CHANNEL = "channel/"
+#: the beginnings of the names that revoke; the organization follows, and then a name or a serial number
+USER, IDENTITY, CERTIFICATE = "user/", "identity/", "certificate/"
+#: `Effect.code`: a certificate gives a user rights that the preset does not
+USER_STAYS = "user-stays-valid"
 #: `Notice.code`: a removal concerned only some organizations of the network
 OTHERS_STAY = "others-stay"
 

@@ -33,6 +33,12 @@ SCRATCH = Volume("tmp", "/tmp", {"emptyDir": {"medium": "Memory"}})  # noqa: S10
 MARK = "bevel-tui:"
 
 
+def project_secret(name: str, paths: Mapping[str, str]) -> dict[str, Any]:
+    """The source of a projected volume with some values of a Secret, if they exist. `paths` are the files by key."""
+    items = [{"key": key, "path": path} for key, path in paths.items()]
+    return {"secret": {"name": name, "items": items, "optional": True}}
+
+
 def read_reports(lines: Iterable[str]) -> Iterator[tuple[str, str]]:
     """The results in a script's log: the first word of each, and the rest of its line. Other lines are skipped."""
     for line in lines:

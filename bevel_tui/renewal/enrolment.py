@@ -25,8 +25,11 @@ from bevel_tui.renewal.signatures import find_job_settings, sign_with_ca
 _YEAR = timedelta(days=365)
 
 
-async def enrol_identities(org: OrganizationRenewal, identities: Sequence[Identity]) -> None:
-    """Get new certificates and keep them in `org.new`. Raises BevelError. No Secret is changed."""
+async def enrol_identities(org: OrganizationRenewal, identities: Sequence[Identity], *, may_sign: bool = True) -> None:
+    """Get new certificates and keep them in `org.new`. Raises BevelError. No Secret is changed.
+
+    `may_sign`: the certificate of an identity that the CA does not know is extended without it.
+    """
     due_entries = [(identity, entry) for identity in identities for entry in identity.held if entry.before is None]
     if not due_entries:
         return
@@ -45,7 +48,7 @@ async def enrol_identities(org: OrganizationRenewal, identities: Sequence[Identi
         for number, (identity, entry) in enumerate(due_entries)
     ]
     answers = await run_renewal_job(org, tasks)
-    unknown = [number for number, message in answers.refusals.items() if org.own.UNKNOWN in message]
+    unknown = [number for number, message in answers.refusals.items() if may_sign and org.own.UNKNOWN in message]
     issued = await _sign_certificates(org, [due_entries[number][1] for number in unknown]) if unknown else []
     certificates = {**answers.certificates, **dict(zip(unknown, issued, strict=True))}
     problems = []
@@ -58,7 +61,8 @@ async def enrol_identities(org: OrganizationRenewal, identities: Sequence[Identi
         else:
             org.new[entry.secret, entry.certificate] = pem
     if problems:
-        message = f"The CA for {org.organization.name} did not issue new certificates. Nothing was changed."
+        message = f"The CA for {org.organization.name} did not issue new certificates."
+        message += " Nothing was changed." if may_sign else " The old ones are revoked."
         raise BevelError(Code.STEP_FAILED, message, details=tuple(problems))
 
 

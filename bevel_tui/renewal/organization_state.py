@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any
@@ -11,7 +11,9 @@ from bevel_tui.clusters.connect_clusters import connect_all
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal.renewal_records import Identities, Identity, RenewalModule, parse_certificate
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal, State
 
@@ -104,6 +106,18 @@ def renewal_error(words: str, *details: str) -> BevelError:
 async def connect_own_clusters(network: Network, kubeconfig: str | None) -> dict[str, Access]:
     """Connect to the clusters of this operator's organizations. Raises BevelError."""
     return await connect_all(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
+
+
+async def read_own_organizations(network: Network, clusters: Mapping[str, Access]) -> list[OrganizationRenewal]:
+    """This operator's organizations that have a CA in these clusters. Raises BevelError."""
+    own, organizations = platform(network.platform.type).renewal(), []
+    for organization in network.organizations:
+        if own is not None and organization.managed and organization.cluster in clusters:
+            access, namespace = clusters[organization.cluster], namespace_of(network, organization)
+            known = own.identities(await list_secrets(access, namespace))
+            if known.ca and known.all:
+                organizations.append(OrganizationRenewal(network, organization, access, namespace, own, known))
+    return organizations
 
 
 async def reread_secrets(org: OrganizationRenewal) -> None:

@@ -16,16 +16,19 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal.renewal_records import Change, Identity
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal import self_signed
 from bevel_tui.renewal.due_certificates import RenewalScope, read_organizations
 from bevel_tui.renewal.enrolment import enrol_identities
+from bevel_tui.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.renewal.node_replacements import replace_due_nodes
 from bevel_tui.renewal.organization_state import OrganizationRenewal, connect_own_clusters
 from bevel_tui.renewal.renew_ca import mark_run_finished, renew_authority
 from bevel_tui.renewal.renew_in_ledger import change_ledger_configuration
 from bevel_tui.renewal.renewal_lock import hold_renewal_leases
+from bevel_tui.renewal.revocation import remember_serials, revoke
+from bevel_tui.renewal.revocation_record import read_record
 from bevel_tui.renewal.secret_data import (
     remove_old_certificates,
     restore_old_certificates,
@@ -38,6 +41,7 @@ async def find_due_renewals(
     network: Network, wanted: RenewalScope, kubeconfig: str | None = None
 ) -> tuple[Renewal, ...]:
     """The renewals that `renew` would make in this operator's organizations. Changes nothing. Raises BevelError."""
+    _refuse_keys_without_users(network, wanted)
     record = platform(network.platform.type)
     if record.certificates() is None:
         return ()
@@ -57,6 +61,7 @@ async def renew(
 
     Raises BevelError (step-failed) if a node does not work with its new certificates. Its old ones are restored then.
     """
+    _refuse_keys_without_users(network, wanted)
     record = platform(network.platform.type)
     if record.certificates() is None:
         return
@@ -71,6 +76,11 @@ async def renew(
         for org in everywhere:
             for line in org.planned():
                 yield line
+        if wanted.new_keys:
+            for org in everywhere:
+                stop_signal.check()
+                for line in await _replace_due_keys(org):
+                    yield line
         for org in everywhere:
             if org.ca_due:
                 stop_signal.check()
@@ -89,8 +99,23 @@ async def renew(
         async with aclosing(replace_due_nodes(everywhere, stop_signal)) as reports:
             async for line in reports:
                 yield line
-        for org in everywhere:
+        for org in () if wanted.new_keys else everywhere:
             await mark_run_finished(org)
+        await update_expiry_alerts(network, clusters)
+
+
+def _refuse_keys_without_users(network: Network, wanted: RenewalScope) -> None:
+    record = platform(network.platform.type)
+    if wanted.new_keys and record.renewal() is None:
+        raise BevelError(Code.USAGE, f"A network of {record.title} has no users whose keys bevel-tui can replace.")
+
+
+async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
+    """Give the due users new keys. None is due afterwards."""
+    if org.due:
+        await revoke(org, await read_record(org), [user.name for user in org.due])
+    users, org.due = org.due, ()
+    return [org.say("renewed", user, "it has new keys, and all its earlier certificates are revoked") for user in users]
 
 
 async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
@@ -112,6 +137,8 @@ async def _renew_person(org: OrganizationRenewal, identity: Identity) -> Renewal
     old and the new one until the Secret contains the new one."""
     entries = [entry for entry in identity.held if not entry.profile]
     by_certificate = identity.role == "administrator" and org.own.stands_in_ledger(org.organization)
+    if identity.role == "user":
+        await remember_serials(org, identity)
     await write_new_certificates(org, identity)
     for entry in entries if by_certificate else ():
         new = org.new.get((entry.secret, entry.certificate), entry.pem)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.renewal_records import Change
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
@@ -12,14 +14,21 @@ from bevel_tui.renewal.signatures import find_job_settings
 async def change_ledger_configuration(org: OrganizationRenewal, change: Change) -> tuple[str, ...]:
     """Make a change in every part of the ledger's configuration that contains the certificate, and return the names
     of these parts. Parts that already have the change stay as they are. Raises BevelError."""
+    return tuple(org.own.read_ledger(await run_ledger_job(org, change)))
+
+
+async def run_ledger_job(org: OrganizationRenewal, change: Change) -> Sequence[str]:
+    """Make the change, and return the Job's log. Raises BevelError."""
     _, pod = await find_job_settings(org)
     job = org.own.ledger_job(
         new_name(), org.namespace, network_labels(org.network.name), org.network, org.organization, change, pod
     )
     if job is None:
         return ()
-    answers = org.own.read_ledger(await run_job(org.access, org.network, job))
+    lines = await run_job(org.access, org.network, job)
+    answers = org.own.read_ledger(lines)
     problems = [f"{name}: {message}" for name, (is_changed, message) in answers.items() if not is_changed]
     if problems:
-        raise renewal_error(f"The ledger did not accept a new certificate for {org.organization.name}.", *problems)
-    return tuple(answers)
+        subject = "the revocations" if change.kind == "revoke" else "a new certificate"
+        raise renewal_error(f"The ledger did not accept {subject} for {org.organization.name}.", *problems)
+    return lines

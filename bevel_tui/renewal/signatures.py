@@ -10,6 +10,7 @@ from bevel_tui.clusters.labels import network_labels
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.records.objects import Object, get_pod_spec
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
@@ -20,7 +21,7 @@ async def sign_certificates(
     access: Access,
     network: Network,
     secret: ObjectRef,
-    wanted: Sequence[LongerCertificate],
+    wanted: Sequence[LongerCertificate | RevocationList],
     *,
     key: str = "tls.key",
     image: str,
@@ -43,7 +44,7 @@ async def sign_certificates(
         raise renewal_error(f"Could not sign with the key {whose}: {reason}") from None
 
 
-async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertificate]) -> list[bytes]:
+async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertificate | RevocationList]) -> list[bytes]:
     """The certificates (PEM), signed with the key of the organization's CA, in the order of `wanted`. Raises
     BevelError."""
     image, pod = await find_job_settings(org)

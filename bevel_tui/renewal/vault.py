@@ -24,13 +24,19 @@ async def write_to_vault(org: OrganizationRenewal, changes: Mapping[str, Mapping
         secret: {key: base64.b64decode(value) for key, value in data.items() if value and not key.endswith(BEFORE)}
         for secret, data in changes.items()
     }
-    certificates = {secret: data for secret, data in certificates.items() if data}
-    if org.network.vault is None or not certificates:
+    await set_vault_entries(org, {secret: data for secret, data in certificates.items() if data})
+
+
+async def set_vault_entries(
+    org: OrganizationRenewal, values: Mapping[str, Mapping[str, bytes]], secrets: Sequence[str] = ()
+) -> None:
+    """Write `values`, by Secret and key, into Vault if there is one. They may refer to `secrets`. Raises BevelError."""
+    if org.network.vault is None or not values:
         return
     container, spec = await preparing_container(org)
-    entries = org.own.vault_entries(org.known, certificates)
+    entries = org.own.vault_entries(org.known, values)
     tasks = [vault_job.setting_task(path, data) for path, data in entries.items()]
-    await _run_vault_job(org.access, org.network, org.namespace, tasks, container, spec)
+    await _run_vault_job(org.access, org.network, org.namespace, tasks, container, spec, secrets)
 
 
 async def replace_in_vault(
@@ -49,6 +55,7 @@ async def _run_vault_job(
     tasks: Sequence[str],
     container: Mapping[str, Any],
     spec: Mapping[str, Any],
+    secrets: Sequence[str] = (),
 ) -> None:
     """Run the Job with image, environment and account of a container that reads from Vault, and its pod's spec."""
     environment = _read_environment(container)
@@ -61,6 +68,7 @@ async def _run_vault_job(
         environment={name: environment.get(name, "") for name in vault_job.ENVIRONMENT},
         trust=_find_ca_volume(container, spec),
         pod=select_scheduling(spec, "serviceAccountName"),
+        secrets=secrets,
     )
     refused = vault_job.read_refusals(await run_job(access, network, job))
     if refused:

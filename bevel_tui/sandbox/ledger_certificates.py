@@ -101,14 +101,16 @@ def issue_certificate(
     return cert_pem(certificate), key_pem(key)
 
 
-def issue_again(old: bytes, hosts: Iterable[str], ca_cert: bytes, ca_key: bytes, days: int = 365) -> bytes:
-    """A new certificate (PEM) with the key, name and attributes of an old one. Raises ValueError for unreadable PEM."""
+def issue_again(
+    old: bytes,
+    hosts: Iterable[str],
+    ca_cert: bytes,
+    ca_key: bytes,
+    days: int = 365,
+    attributes: Mapping[str, str] | None = None,
+) -> bytes:
+    """A new certificate (PEM) with the key and the name of an old one. Raises ValueError for unreadable PEM."""
     old_certificate, issuer = x509.load_pem_x509_certificate(old), x509.load_pem_x509_certificate(ca_cert)
-    try:
-        extension = old_certificate.extensions.get_extension_for_oid(ATTRIBUTES).value
-        attributes = json.loads(extension.value)["attrs"] if isinstance(extension, x509.UnrecognizedExtension) else None
-    except x509.ExtensionNotFound:
-        attributes = None
     key = old_certificate.public_key()
     if not isinstance(key, ec.EllipticCurvePublicKey):
         raise ValueError("the certificate is for no EC key")

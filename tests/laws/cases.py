@@ -327,6 +327,7 @@ FABRIC_CASES = [
     Case("organizations.1.fabric.msp_id", "carrierMSP", RUN_ONLY),
     Case("organizations.1.fabric.users.0.name", "alicia", REFUSED),
     Case("organizations.1.fabric.users.0.attributes", {"role": "reader"}, REFUSED),
+    Case("organizations.1.fabric.users.0.attributes", {"role": "reader"}, REFUSED, given=ADOPTED),
     Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, Seen("Pod", "fabric-ca-admin"), apart=True),
     Case("organizations.1.fabric.ca_admin", {"env": "NEW"}, REFUSED, given=OPEN),
     Case("exposure.rpc", "none", REFUSED),

@@ -36,6 +36,7 @@ def changed(change: Change, config: dict[str, Any]) -> dict[str, Any]:
     listed = body["spec"]["template"]["spec"]["containers"][0]["env"]
     env = {one["name"]: one["value"] for one in listed}
     arguments = ["--arg", "msp", env["CORE_PEER_LOCALMSPID"], "--arg", "old", env["OLD"], "--arg", "new", env["NEW"]]
+    arguments += ["--argjson", "lists", '[["first", "second"]]']
     done = subprocess.run(
         ["jq", *arguments, env["CHANGE"]], input=json.dumps(config), capture_output=True, text=True, check=True
     )
@@ -67,6 +68,15 @@ def test_an_administrator_is_added_once_and_removed() -> None:
     both = changed(add, changed(add, config))
     assert admins(both) == [encoded(b"admin"), encoded(b"next")]
     assert admins(changed(Change("remove", old=PEM % b"admin"), both)) == [encoded(b"next")]
+
+
+def test_revocation_lists_are_added_and_never_removed() -> None:
+    def config(lists: list[str] | None) -> dict[str, Any]:
+        own = {"name": f"{FIRST.name}MSP", "root_certs": [], "revocation_list": lists}
+        return {"Application": [own, msp(f"{SECOND.name}MSP", "theirs")], "Orderer": own}
+
+    assert changed(Change("revoke"), config(None)) == config(["first", "second"])
+    assert changed(Change("revoke"), config(["second", "by hand"])) == config(["second", "by hand", "first"])
 
 
 def test_the_log_names_channels_that_did_not_take_the_change() -> None:

@@ -89,7 +89,7 @@ def test_renewed_certificates_and_those_of_jobs_are_known() -> None:
     issued = [report("issued", certificate) for certificate in (first, renewed, of_job)]
     result = judge_lines(*issued, report("held", renewed), "bevel-tui: identity port-admin", "bevel-tui: count 3")
     assert result.status == "ok"
-    assert result.command.endswith(f" {x509.load_pem_x509_certificate(of_job).serial_number:x}")
+    assert result.command.endswith(f"/{x509.load_pem_x509_certificate(of_job).serial_number:x}")
 
 
 @pytest.mark.parametrize(("name", "host"), [("Admin@port-net", "peer0-certs-job-x1"), ("port-admin", "laptop")])

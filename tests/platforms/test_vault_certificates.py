@@ -51,6 +51,14 @@ def test_certificates_change_and_private_keys_stay(vault: VaultServer, tmp_path:
     assert found == {"ca_crt": "ca\n", "server_crt": "new\ncertificate\n", "server_key": "private"}
 
 
+def test_a_new_key_comes_from_a_mounted_file(vault: VaultServer, tmp_path: Path) -> None:
+    vault.entry("users/clerk-msp", {"keystore": "leaked"})
+    task = setting_task("users/clerk-msp", {"keystore": f"file:{tmp_path}/key".encode(), "signcerts": NEW})
+    (tmp_path / "key").write_bytes(KEY)
+    assert read_refusals(vault.run(tmp_path, [task])) == []
+    assert vault.entry("users/clerk-msp") == {"keystore": KEY.decode(), "signcerts": NEW.decode()}
+
+
 def test_certificates_in_base64_are_replaced_in_place(vault: VaultServer, tmp_path: Path) -> None:
     """The entries of besu-tlscert-gen, corda-certs-gen and corda-network-service."""
     before = {

@@ -68,7 +68,7 @@ async def test_closing_removes_all_that_the_checks_report(tmp_path: Path) -> Non
 
         (warning,) = await list_warnings(api.deploy(make_network(), RunOptions(**options, close=True)))
         assert warning.code == "exposure-unknown-certificate"
-        assert str(warning.command).endswith(f" {x509.load_pem_x509_certificate(strangers).serial_number:x}")
+        assert str(warning.command).endswith(f"/{x509.load_pem_x509_certificate(strangers).serial_number:x}")
         assert len(warning.evidence) == 3  # that certificate, peer7, and the number of the Jobs' certificates
         assert [name for name, password in database.passwords.items() if password.endswith("pw")] == []
 

@@ -130,7 +130,7 @@ async def test_orderers_of_two_organizations(rehearse: Any, fault: Any, rerun: A
         secret = await run.box.get(run.contexts[WEST], "Secret", "clerk-msp", CARRIER)
         clerk = x509.load_pem_x509_certificate(base64.b64decode(secret["data"]["signcerts"]))
         told = clerk.extensions.get_extension_for_oid(ATTRIBUTES).value.public_bytes()
-        assert json.loads(told) == {"attrs": {"department": "trade", "hf.Revoker": "true"}}
+        assert json.loads(told) == {"attrs": {"department": "trade"}}
 
 
 async def test_a_chaincode_that_is_a_server(rehearse: Any, fault: Any, rerun: Any) -> None:

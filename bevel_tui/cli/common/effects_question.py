@@ -76,6 +76,6 @@ def _refuse_destructive(changes: Sequence[Change]) -> None:
     flags = " ".join(f"--allow-destructive {name}" for name in needed)
     raise BevelError(
         Code.DESTRUCTIVE,
-        "This deployment is blocked because it would delete network data or stop a part of the ledger.",
+        "This deployment is blocked because it would delete network data, revoke certificates or stop a part of the ledger.",
         remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
     )

@@ -14,7 +14,7 @@ from typing import Literal, get_args
 
 from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange, Kind, StateKind
 from bevel_tui.kube.permit import Permit, Verb
-from bevel_tui.records.effects import CHANNEL, CONTRACT, GENESIS
+from bevel_tui.records.effects import CHANNEL, CONTRACT, GENESIS, USER
 from bevel_tui.records.errors import BevelError, Code
 
 #: the remedy for changes that only a new network could have
@@ -308,6 +308,14 @@ TABLE: tuple[Row, ...] = (
             WayOut(Cost.DATA, "If the channel's configuration is not as described, add: {flags}"),
         ),
         "The channel does not allow this change.",
+    ),
+    Row(
+        "set-field",
+        lambda change: change.permission.startswith(USER),
+        "refuse",
+        "{subject}",
+        _CONSENT,
+        "This change revokes certificates, which cannot be undone.",
     ),
     Row("set-field", lambda change: True, "refuse", "{subject}", _CONSENT),
     Row(

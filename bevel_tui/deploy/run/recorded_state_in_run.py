@@ -28,6 +28,7 @@ class RunHistory:
     - `fingerprints`: the fingerprint of each organization, for the founding records that this run writes
     - `verdicts`, `permit`: the irreversible changes that the gate refuses or leaves out, and those that it allows
     - `was_deployed`: whether all ledger releases of the recorded state were deployed before this run
+    - `revoking`: the organizations that revoke certificates or compare their revocation lists, each with its cluster
     """
 
     config_maps: dict[str, StoredHistory] = field(default_factory=dict)
@@ -43,3 +44,4 @@ class RunHistory:
     verdicts: tuple[Verdict, ...] = ()
     permit: Permit = field(default_factory=Permit)
     was_deployed: bool = False
+    revoking: dict[str, str] = field(default_factory=dict)

@@ -21,7 +21,8 @@ from bevel_tui.platforms.fabric.names import (
     list_stated_ids,
     read_state_database,
 )
-from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, make_effect
+from bevel_tui.platforms.fabric.renewal.users import list_users
+from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
 from bevel_tui.records.network import Network
 
 
@@ -40,6 +41,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
             yield from _check_consortium(past, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))
     yield from _describe_channels(past, planned, wanted)
+    yield from _check_users(past, facts, wanted)
     yield from list_chaincode_effects(past, facts.definitions, wanted)
 
 
@@ -60,6 +62,27 @@ def _check_msp_ids(past: Past, facts: Channels, wanted: Network) -> Iterator[Eff
             yield Effect(path, former, msp, "found", GENESIS, f"the channels and their blocks know {name} by this id")
         elif owners.get(msp, name) != name:
             yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks know {owners[msp]} by this id")
+
+
+def _check_users(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:
+    """A certificate keeps its rights until it is revoked, and a revocation cannot be undone."""
+    former_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
+    unmanaged = facts.participants.keys() - {channel.name for channel in channels(wanted)}
+    for organization in wanted.organizations:
+        if not organization.managed or organization.state != "new":
+            continue
+        name, users = organization.name, list_users(organization)
+        changed = [user for user, attributes in former_users.get(name, {}).items() if users.get(user) != attributes]
+        for user in changed:
+            fate = "gets new keys with other attributes" if user in users else "loses access"
+            sentence = f"user {user} of {name} {fate}: its present certificates are revoked"
+            yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
+        if changed and not past.is_closed(organization):
+            sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
+            yield make_effect("revocation-incomplete", name, sentence, "warning")
+        if changed and (missed := sorted(channel for channel in unmanaged if name in facts.list_members(channel))):
+            sentence = f"channels that have left the preset still accept revoked users of {name}: {', '.join(missed)}"
+            yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
 def _check_orderer_counts(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:

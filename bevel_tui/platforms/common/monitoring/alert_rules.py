@@ -106,6 +106,24 @@ def build_quorum_rule(values: Mapping[str, Any], needed: int, validators: int) -
     )
 
 
+def build_expiry_rules(network: str, organization: str, ends: float) -> list[MutableObject]:
+    """The rules for an organization whose first certificate `ends` at that time, in seconds since the epoch."""
+    days_left: dict[Severity, int] = {"warning": 30, "critical": 7}
+    return [
+        build_alert(
+            "LedgerCertificateExpires",
+            f"floor(vector(({ends:.0f} - time()) / 86400)) < {days}",
+            minutes=5,
+            severity=severity,
+            summary=f"A certificate of {organization} expires in {{{{ $value }}}} days",
+            description="The ledger refuses its node or user from then on.",
+            command=f"bevel-tui renew {network}",
+            labels={"bevel_network": network, "bevel_organization": organization},
+        )
+        for severity, days in days_left.items()
+    ]
+
+
 def build_groups(
     step_namespace: str, values: Mapping[str, Any], ledger_rules: Sequence[MutableObject]
 ) -> list[MutableObject]:

@@ -91,7 +91,7 @@ class LongerCertificate:
         if self._names:
             added = [dns_name for dns_name in map(x509.DNSName, self._names) if dns_name not in alternative_names]
             builder = builder.add_extension(x509.SubjectAlternativeName([*alternative_names, *added]), critical=False)
-        return builder.sign(_signing_key(self._issuer, signature), cast("hashes.SHA256", self._hash))
+        return builder.sign(imitate_signing_key(self._issuer, signature), cast("hashes.SHA256", self._hash))
 
 
 def _self_signed(certificate: x509.Certificate) -> bool:
@@ -110,7 +110,7 @@ def _with_common_name(name: x509.Name, common_name: str) -> x509.Name:
     return x509.Name([*other_attributes, x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
 
 
-def _signing_key(issuer: x509.Certificate, signature: bytes) -> CertificateIssuerPrivateKeyTypes:
+def imitate_signing_key(issuer: x509.Certificate, signature: bytes) -> CertificateIssuerPrivateKeyTypes:
     """A private key object whose only function is to return the given signature."""
     public = issuer.public_key()
     if isinstance(public, ec.EllipticCurvePublicKey):

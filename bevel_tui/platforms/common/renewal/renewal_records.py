@@ -17,6 +17,13 @@ if TYPE_CHECKING:
 
 #: suffix of the key under which a Secret keeps a replaced certificate
 BEFORE = ".before-renewal"
+#: annotation of a user's Secrets. They stay after a revocation, so that the user can return as after a leaked key
+USER_STATE = "bevel-tui.dev/user"
+REVOKING, REVOKED, REPLACED = "revoking", "revoked", "replaced"
+#: annotation of a user's Secret: serial numbers (hexadecimal) of renewed certificates, which a restored CA has forgotten
+EARLIER_SERIALS = "bevel-tui.dev/earlier-serials"
+#: the ConfigMap with an organization's revocations; its keys for the lists, and for the identities that cannot log in
+REVOCATIONS, LISTS_KEY, IDENTITIES_KEY = "bevel-tui-revocations", "lists.json", "identities"
 
 
 @dataclass(frozen=True)
@@ -62,6 +69,14 @@ class Identity:
     role: Role
     held: tuple[HeldCertificate, ...]
     authorities: tuple[AuthorityCopy, ...] = ()
+    #: the values of `USER_STATE` and `EARLIER_SERIALS`
+    state: str = ""
+    earlier_serials: frozenset[int] = frozenset()
+
+    @property
+    def serials(self) -> set[int]:
+        """The serial numbers of the certificates in its Secrets."""
+        return {certificate.parsed.serial_number for certificate in self.held}
 
     @property
     def ends(self) -> float:
@@ -189,10 +204,11 @@ class Change:
     """A change of an organization's certificates (PEM) in the ledger's configuration.
 
     ``replace`` replaces the CA's certificate `old` with `new`; ``add`` and ``remove`` change the administrators. With
-    `signed_before`, the administrator signs with the replaced certificate that its Secret still keeps.
+    `signed_before`, the administrator signs with the replaced certificate that its Secret still keeps. ``revoke`` adds
+    the lists in the ConfigMap `REVOCATIONS`, and reports all lists of the organization.
     """
 
-    kind: Literal["replace", "add", "remove"]
+    kind: Literal["replace", "add", "remove", "revoke"]
     old: bytes = b""
     new: bytes = b""
     signed_before: bool = False
@@ -212,6 +228,16 @@ class Answers:
     complete: bool
 
 
+@dataclass(frozen=True, slots=True)
+class Withdrawal:
+    """What a CA must revoke. `users` get their stored password and these attributes; an empty value removes one.
+    `identities` are names at the CA, which can never log in again."""
+
+    users: Mapping[str, Mapping[str, str]]
+    identities: Sequence[str] = ()
+    serials: Sequence[int] = ()
+
+
 class RenewalModule(Protocol):
     """Module `renewal`: the platform's functions for renewing certificates. Pure."""
 
@@ -229,6 +255,43 @@ class RenewalModule(Protocol):
     def identities(self, secrets: Iterable[dict[str, Any]]) -> Identities:
         """Find the identities in a namespace's Secrets (as the API returns them). The result does not contain private
         keys."""
+        ...
+
+    def list_users(self, organization: Organization) -> dict[str, Mapping[str, str]]:
+        """The attributes of the preset's users, by name."""
+        ...
+
+    def read_attributes(self, user: Identity) -> dict[str, str]:
+        """The attributes in a user's certificate, without those that the CA adds."""
+        ...
+
+    def name_user(self, user: str, namespace: str) -> str:
+        """A user's name at the CA."""
+        ...
+
+    def ca_admin_name(self, organization: Organization) -> str:
+        """The name of the CA's own administrator."""
+        ...
+
+    def locate_password(self, enrolment: str) -> tuple[str, str]:
+        """The Secret and the key with an identity's password. An open organization lacks the Secret."""
+        ...
+
+    def changeable_channels(self, network: Network, organization: Organization) -> tuple[str, ...]:
+        """The places in the ledger that `ledger_job` changes."""
+        ...
+
+    def build_revocation_job(
+        self,
+        name: str,
+        labels: Mapping[str, str],
+        network: Network,
+        organization: Organization,
+        withdrawal: Withdrawal,
+        ca: bytes,
+        pod: Mapping[str, Any],
+    ) -> dict[str, Any]:
+        """The Job that revokes at the CA. It reports each certificate as ``issued`` (DER in Base64), or ``refused``."""
         ...
 
     def stands_in_ledger(self, organization: Organization) -> bool:

@@ -34,13 +34,16 @@ def job(
     environment: Mapping[str, str],
     trust: Mapping[str, Any] | None = None,
     pod: Mapping[str, Any] | None = None,
+    secrets: Sequence[str] = (),
 ) -> dict[str, Any]:
     """The Job as JSON. `tasks` are from `setting_task` and `replacing_task`. `environment` has the variables in `ENVIRONMENT`.
 
     `trust` is the volume with Vault's CA certificate. `pod` is added to the pod's spec without changes and includes
-    the ServiceAccount. `image` needs sh, curl and jq.
+    the ServiceAccount. `image` needs sh, curl and jq. `secrets` are those of `refer_to_secret`.
     """
     volumes = [SCRATCH]
+    for number, secret in enumerate(secrets):
+        volumes.append(Volume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
     if trust is not None:
         volumes.append(Volume("vaultca", "/etc/ssl/certs", trust))
     return restricted_job(
@@ -57,6 +60,11 @@ def job(
         volumes=volumes,
         pod={**(pod or {}), "automountServiceAccountToken": True},
     )
+
+
+def refer_to_secret(secret: str, key: str) -> bytes:
+    """What `setting_task` takes in place of a private value."""
+    return f"file:/keys/{secret}/{key}".encode()
 
 
 def setting_task(path: str, data: Mapping[str, bytes]) -> str:

@@ -27,7 +27,11 @@ for task in "$@"; do
   set -f; IFS=' '; set -- $task # kind path, then pairs: key or old certificate, and the new certificate
   kind=$1 path=$2; shift 2; echo '[]' >/tmp/pairs
   while [ $# -ge 2 ]; do
-    jq --arg key "$1" --arg value "$2" '. + [[$key, ($value | @base64d)]]' /tmp/pairs >/tmp/more && mv /tmp/more /tmp/pairs
+    # a private key is no argument, so its value names a file
+    file=$(jq -nr --arg value "$2" '$value | @base64d | select(startswith("file:"))[5:]')
+    jq -Rs --arg key "$1" --arg value "$2" --slurpfile pairs /tmp/pairs \
+      '$pairs[0] + [[$key, (if . == "" then $value | @base64d else . end)]]' <"${file:-/dev/null}" >/tmp/more || exit
+    mv /tmp/more /tmp/pairs
     shift 2
   done
   url="$VAULT_ADDR/v1/$VAULT_SECRET_ENGINE/$VAULT_SECRET_PREFIX/$path"

@@ -13,17 +13,18 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, Pods
-from bevel_tui.platforms.common.renewal.renewal_records import subject_values
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, fullname
-from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, CA_SCRIPTS_PATH, ca_admin_name, ca_admin_secret
+from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, REVOCATIONS, subject_values
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, ca_admin_name, ca_admin_secret
 from bevel_tui.platforms.fabric.exposure.password_steps import list_identities
 from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.steps.release_builder import View
 from bevel_tui.reachability.exposure_kinds import CERTIFICATES
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.effects import CERTIFICATE, IDENTITY
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import Volume, read_reports
-from bevel_tui.records.shell import kubectl, quoted, read_script
+from bevel_tui.records.restricted_job import Volume, project_secret, read_reports
+from bevel_tui.records.shell import quoted, read_script
 
 if TYPE_CHECKING:
     from cryptography import x509
@@ -32,10 +33,7 @@ ROLE = "fabric-certificates"
 UNKNOWN, UNLISTED = "exposure-unknown-certificate", "exposure-unlisted-certificates"
 #: The client puts the name of its pod into a certificate. The Jobs discard the keys of the CA's administrator.
 _JOB_HOST = re.compile(r".+-certs-job-\w+")
-_REMEDY = (
-    "If you did not request them, revoke them with this command, and leave out the serial numbers of your own. It prints the "
-    "revocation list, which you must add to every channel. See 'Revoke a certificate' in docs/fabric.md."
-)
+_REMEDY = "Revoke them with this command. Leave out those that you have requested yourself, such as for applications."
 
 
 async def check_certificates(network: Network, pods: Pods) -> list[CheckResult]:
@@ -50,15 +48,17 @@ async def check_certificates(network: Network, pods: Pods) -> list[CheckResult]:
 def build_command(network: Network, organization: Organization) -> PodCommand:
     """The command that lists the certificates. Its pod mounts no private key."""
     view = View(network)
-
-    def secret(name: str, paths: dict[str, str]) -> dict[str, Any]:
-        items = [{"key": key, "path": path} for key, path in paths.items()]
-        return {"secret": {"name": name, "items": items, "optional": True}}
-
-    sources = [secret(CA_CERTS, {"tls.crt": "ca.crt"}), secret(ca_admin_secret(organization), {CA_ADMIN: "password"})]
+    sources = [
+        project_secret(CA_CERTS, {"tls.crt": "ca.crt"}),
+        project_secret(ca_admin_secret(organization), {CA_ADMIN: "password"}),
+    ]
     for name, identity in list_identities(network, organization).items():
-        sources.append(secret(f"{name}-msp", {"signcerts": f"held/{name}-msp"}))
-        sources.append(secret(f"{name}-tls", {"clientcrt" if "@" in identity else "servercrt": f"held/{name}-tls"}))
+        sources.append(project_secret(f"{name}-msp", {"signcerts": f"held/{name}-msp"}))
+        sources.append(
+            project_secret(f"{name}-tls", {"clientcrt" if "@" in identity else "servercrt": f"held/{name}-tls"})
+        )
+    revoked = [{"key": IDENTITIES_KEY, "path": "revoked"}]
+    sources.append({"configMap": {"name": REVOCATIONS, "items": revoked, "optional": True}})
     return PodCommand(
         cluster=organization.cluster,
         namespace=view.namespace(organization),
@@ -101,15 +101,17 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
     without_key = [certificate for certificate in issued if certificate.public_key() not in own_keys]
     of_jobs = [certificate for certificate in without_key if _is_of_job(certificate, ca_admin)]
     unknown = [certificate for certificate in without_key if certificate not in of_jobs]
-    identities = sorted(set(reports["identity"]) - {ca_admin, *list_identities(network, organization).values()})
+    identities = sorted(
+        set(reports["identity"]) - {ca_admin, *reports["revoked"], *list_identities(network, organization).values()}
+    )
     evidence = (
         *map(_describe_certificate, unknown),
         *(f"identity {name!a} is not in the preset" for name in identities),
         f"certificates of {ca_admin} that name a Job of bevel-tui: {len(of_jobs)}; a stranger can use such a name, and revoking them does no harm",
     )
     update: dict[str, Any] = {"evidence": evidence}
-    if without_key:
-        update["command"] = _build_revocation(network, organization, [*unknown, *of_jobs])
+    if without_key or identities:
+        update["command"] = _build_revocation(network, organization, [*unknown, *of_jobs], identities)
     if unknown or identities:
         summary = (
             f"it has certificates ({len(unknown)}) or identities ({len(identities)}) that bevel-tui did not request"
@@ -148,26 +150,10 @@ def _describe_certificate(certificate: x509.Certificate) -> str:
     return f"serial number {certificate.serial_number:x}: {name!a} with OU {units!a}, valid since {begins}"
 
 
-def _build_revocation(network: Network, organization: Organization, certificates: Sequence[x509.Certificate]) -> str:
-    """The command that runs ``revoke.sh`` in the CA's container."""
-    view = View(network)
-    workload = fullname("fabric-ca-server", view.of_role(organization, "ca")[0].name)
-    arguments = (
-        ca_admin_name(organization),
-        view.ca_address(organization),
-        _read_authority_key(certificates[0]),
-        *(f"{certificate.serial_number:x}" for certificate in certificates),
-    )
-    start = kubectl(network.cluster(organization.cluster).context, view.namespace(organization))
-    return f"{start} exec statefulset/{workload} -c ca -- sh {CA_SCRIPTS_PATH}/revoke.sh {' '.join(map(quoted, arguments))}"
-
-
-def _read_authority_key(certificate: x509.Certificate) -> str:
-    """The identifier of the CA's key (hexadecimal), under which the CA stores the certificate."""
-    from cryptography import x509
-
-    try:
-        identifier = certificate.extensions.get_extension_for_class(x509.AuthorityKeyIdentifier).value.key_identifier
-    except x509.ExtensionNotFound:
-        return ""
-    return (identifier or b"").hex()
+def _build_revocation(
+    network: Network, organization: Organization, certificates: Sequence[x509.Certificate], identities: Sequence[str]
+) -> str:
+    """The command that revokes them at the CA and in all channels."""
+    consents = [f"{IDENTITY}{organization.name}/{name}" for name in identities if name.isprintable()]
+    consents += [f"{CERTIFICATE}{organization.name}/{certificate.serial_number:x}" for certificate in certificates]
+    return " ".join([f"bevel-tui deploy {network.name}", *(f"--allow-destructive {quoted(name)}" for name in consents)])

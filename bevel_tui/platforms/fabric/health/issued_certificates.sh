@@ -21,6 +21,7 @@ client enroll --myhost list-certs-job-0
 export FABRIC_CA_CLIENT_URL="https://$CA_ADDRESS"
 client identity list
 sed -n 's/^Name: \(.*\), Type: .*/bevel-tui: identity \1/p' "$HOME/answer"
+[ ! -f "$KEYS/revoked" ] || sed 's/^/bevel-tui: revoked /' "$KEYS/revoked"
 client certificate list --notrevoked --notexpired --store "$HOME/issued"
 say_certificates issued "$HOME"/issued/*.pem "$HOME"/issued/.*.pem
 say_certificates held "$KEYS"/held/*

@@ -8,11 +8,14 @@ from __future__ import annotations
 
 import base64
 import binascii
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bevel_tui.platforms.common.renewal.renewal_records import (
     BEFORE,
+    EARLIER_SERIALS,
+    USER_STATE,
     AuthorityCopy,
     HeldCertificate,
     Identities,
@@ -20,6 +23,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     replaced_by,
     subject_values,
 )
+from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.renewal import Role
 
 CA_SECRET = "fabric-ca-server-certs"  # noqa: S105 - a name
@@ -41,9 +45,11 @@ def identities(secrets: Iterable[dict[str, Any]]) -> Identities:
     certificates_by_name: dict[str, list[HeldCertificate]] = {}
     administrators: dict[str, bytes] = {}
     copies: dict[str, list[AuthorityCopy]] = {}
+    annotations: dict[str, Mapping[str, str]] = {}
     ca, ca_before = b"", None
     for secret in secrets:
         name, data = str(secret["metadata"]["name"]), secret.pop("data", None) or {}
+        annotations[name] = get_annotations(secret)
         if name == CA_SECRET:
             ca, ca_before = _decode_certificate(data, "tls.crt"), _decode_certificate(data, "tls.crt" + BEFORE) or None
         for certificate, key, profile in _KINDS.get(name[-4:], ()):
@@ -66,14 +72,18 @@ def identities(secrets: Iterable[dict[str, Any]]) -> Identities:
             for authority_copy in copies.get(name, ())
             if authority_copy.before or replaced_by(authority_copy.pem, ca)
         )
-        if (identity := _make_identity(name, tuple(certificates), outdated_copies)) is not None:
+        marks = annotations[certificates[0].secret]
+        if (identity := _make_identity(name, tuple(certificates), outdated_copies, marks)) is not None:
             known_identities.append(identity)
     known_identities.sort(key=lambda entry: (_ORDER.index(entry.role), entry.name))
     return Identities(ca, tuple(known_identities), administrators, ca_before)
 
 
 def _make_identity(
-    name: str, certificates: tuple[HeldCertificate, ...], authorities: tuple[AuthorityCopy, ...]
+    name: str,
+    certificates: tuple[HeldCertificate, ...],
+    authorities: tuple[AuthorityCopy, ...],
+    marks: Mapping[str, str],
 ) -> Identity | None:
     try:
         certificate = certificates[0].parsed
@@ -81,7 +91,10 @@ def _make_identity(
         return None
     role = next((_ROLES[unit] for unit in subject_values(certificate, "OU") if unit in _ROLES), None)
     enrolment = next(iter(subject_values(certificate, "CN")), "")
-    return Identity(name, enrolment, role, certificates, authorities) if role and enrolment else None
+    if not role or not enrolment:
+        return None
+    earlier_serials = frozenset(int(text, 16) for text in re.findall("[0-9a-f]+", marks.get(EARLIER_SERIALS, "")))
+    return Identity(name, enrolment, role, certificates, authorities, marks.get(USER_STATE, ""), earlier_serials)
 
 
 def _decode_certificate(data: Mapping[str, str], key: str) -> bytes:

@@ -8,12 +8,16 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.renewal.renewal_records import Identity, Node
 from bevel_tui.platforms.common.shared_names import full_name
+from bevel_tui.platforms.fabric.exposure.password_names import ca_admin_name
 from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, releases
 from bevel_tui.platforms.fabric.renewal.identities import CA_SECRET, identities
+from bevel_tui.platforms.fabric.renewal.renewal_channels import changeable_channels
 from bevel_tui.platforms.fabric.renewal.renewal_channels import job as ledger_job
 from bevel_tui.platforms.fabric.renewal.renewal_channels import read as read_ledger
 from bevel_tui.platforms.fabric.renewal.renewal_job import CONTAINER, job, lasts, read
 from bevel_tui.platforms.fabric.renewal.renewal_vault import entries as vault_entries
+from bevel_tui.platforms.fabric.renewal.revocation_job import build_revocation_job
+from bevel_tui.platforms.fabric.renewal.users import list_users, locate_password, name_user, read_attributes
 from bevel_tui.records.network import Network, Organization
 
 __all__ = [
@@ -24,12 +28,19 @@ __all__ = [
     "UNKNOWN",
     "authority",
     "authority_workload",
+    "build_revocation_job",
+    "ca_admin_name",
+    "changeable_channels",
     "identities",
     "job",
     "lasts",
     "ledger_job",
+    "list_users",
+    "locate_password",
+    "name_user",
     "node",
     "read",
+    "read_attributes",
     "read_ledger",
     "stands_in_ledger",
     "vault_entries",

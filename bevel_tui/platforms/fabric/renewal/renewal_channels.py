@@ -11,7 +11,7 @@ import base64
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Change
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, Change
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
@@ -37,6 +37,7 @@ CHANGES = {
     "replace": "walk(if same($old) then $new else . end)",
     "add": ".admins |= (if any(.[]?; same($new)) then . else (. // []) + [$new] end)",
     "remove": ".admins |= map(select(same($old) | not))",
+    "revoke": ".revocation_list += $lists[0] - (.revocation_list // [])",
 }
 
 
@@ -77,6 +78,7 @@ def job(
     change_mine = (
         f'{_DEFINITIONS}(.. | objects | select(.name? == $msp and has("root_certs"))) |= ({CHANGES[change.kind]})'
     )
+    is_revocation = change.kind == "revoke"
     return restricted_job(
         name,
         namespace,
@@ -93,6 +95,7 @@ def job(
             "OLD": base64.b64encode(change.old).decode(),
             "NEW": base64.b64encode(change.new).decode(),
             "PATIENCE": str(PATIENCE),
+            **({"LISTS": f"/revocations/{LISTS_KEY}"} if is_revocation else {}),
         },
         memory="256Mi",
         deadline=lasts(channel_names),
@@ -100,6 +103,7 @@ def job(
             SCRATCH,
             Volume("msp", "/msp", {"secret": {"secretName": "admin-msp", "items": items}}),
             Volume("orderer", "/orderer", {"configMap": trust}),
+            *([Volume("revocations", "/revocations", {"configMap": {"name": REVOCATIONS}})] if is_revocation else []),
         ),
         pod=pod,
     )

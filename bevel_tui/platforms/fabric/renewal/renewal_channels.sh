@@ -8,7 +8,8 @@ encode() { configtxlator proto_encode --type "$1" --input "$2" --output "$3" 2>e
 read_configuration() {
   orderer fetch config block.pb && decode common.Block block.pb block.json &&
     jq '.data.data[0].payload.data.config' block.json >now.json 2>error &&
-    jq --arg msp "$CORE_PEER_LOCALMSPID" --arg old "$OLD" --arg new "$NEW" "$CHANGE" now.json >wanted.json 2>error
+    jq --arg msp "$CORE_PEER_LOCALMSPID" --arg old "$OLD" --arg new "$NEW" --slurpfile lists "${LISTS:-/dev/null}" \
+      "$CHANGE" now.json >wanted.json 2>error
 }
 as_wanted() { jq -en --slurpfile now now.json --slurpfile wanted wanted.json '$now == $wanted' >/dev/null; }
 known() {
@@ -34,5 +35,9 @@ for channel in "$@"; do
     [ "$state" = failed ] && sleep 1
   done
   say channel "$channel" "$state" "$(grep . error | tail -n 1)"
+  if [ -n "${LISTS:-}" ] && [ "$state" = "done" ]; then
+    jq -r --arg msp "$CORE_PEER_LOCALMSPID" --arg c "$channel" \
+      '[.. | objects | select(.name? == $msp) | .revocation_list[]?] | unique[] | "bevel-tui: list \($c) \(.)"' now.json
+  fi
 done
 say end

@@ -8,7 +8,13 @@ from bevel_tui.platforms.common.renewal.renewal_records import Identities
 from bevel_tui.platforms.fabric.renewal.identities import CA_SECRET
 
 #: key in a Secret -> key in Vault, if they differ (fabric-catools/templates/configmap.yaml)
-_KEYS = {"cacrt": "ca_crt", "servercrt": "server_crt", "clientcrt": "client_crt", "tls.crt": "rootca_pem"}
+_KEYS = {
+    "cacrt": "ca_crt",
+    "servercrt": "server_crt",
+    "clientcrt": "client_crt",
+    "clientkey": "client_key",
+    "tls.crt": "rootca_pem",
+}
 _FOLDERS = {"administrator": "users", "user": "users", "orderer": "orderers", "peer": "peers"}
 
 

@@ -42,8 +42,8 @@ def _note_volume(context: PodContext, ca_certificate: bytes) -> None:
     """A CA with a new volume has lost its database."""
     if is_empty(context, digest(ca_certificate)):
         database = find_database(context.world, ca_certificate)
-        database.passwords.clear()
-        database.issued.clear()
+        for table in (database.passwords, database.issued, database.revoked, database.attributes, database.disabled):
+            table.clear()
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,9 +171,9 @@ async def _enrol_users(
             await _write_secret(context, f"{user}-tls", data, refresh)
         if refresh or await context.read("Secret", f"{user}-msp") is None:
             name = f"{user}@{context.namespace}"
-            # generate-user-crypto.sh lets every user revoke, and adds the other attributes only to the enrolment
-            # certificate
-            user_attributes = {"hf.Revoker": "true", **attributes.get(user, {})} if user in attributes else None
+            # a second registration fails, so the identity keeps its attributes
+            registered = find_database(context.world, ca["tls.crt"]).attributes
+            user_attributes = registered.setdefault(name, attributes.get(user, {}))
             certificate, key = _enrol_identity(context, scripts, ca, name, "client", attributes=user_attributes)
             await _write_secret(context, f"{user}-msp", _msp_data(ca, admin_cert, certificate, key), refresh)
 

@@ -147,6 +147,7 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
         channel.anchors.add(document["anchor"].partition(":")[0])
     else:
         del channel.members[member]
+        channel.revocations.pop(member, None)
         channel.authority_keys.pop(member, None)
     if batch:
         changed = sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})

@@ -14,6 +14,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
 from bevel_tui.platforms.fabric.contracts import messages
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.simulated import blocks
@@ -51,7 +52,10 @@ def _open_channel(world: World, component: Component, name: str, creator: bytes,
         Status.PERMISSION_DENIED, f"access denied: channel [{name}] creator org [{read_text(creator, 1)}]"
     )
     try:
-        key = x509.load_pem_x509_certificate(read_bytes(creator, 2)).public_key()
+        certificate = x509.load_pem_x509_certificate(read_bytes(creator, 2))
+        if certificate.serial_number in read_serials(channel.revocations.get(read_text(creator, 1), ())):
+            raise denied
+        key = certificate.public_key()
         if not isinstance(key, ec.EllipticCurvePublicKey) or read_text(creator, 1) not in channel.members:
             raise denied
         key.verify(read_bytes(signed, 2), read_bytes(signed, 1), ec.ECDSA(hashes.SHA256()))

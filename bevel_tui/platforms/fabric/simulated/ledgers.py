@@ -56,6 +56,8 @@ class Channel:
     #: the public keys (SHA-256) of the organizations' CAs, which stay the same after a renewal
     authority_keys: dict[str, str] = field(init=False)
     administrators: dict[str, set[str]] = field(default_factory=dict)
+    #: revocation lists (PEM in Base64), by organization (MSP)
+    revocations: dict[str, set[str]] = field(default_factory=dict)
     sequence: int = 0
     #: the batch settings that updates have set, by their names in the configuration
     batch: dict[str, Any] = field(default_factory=dict)

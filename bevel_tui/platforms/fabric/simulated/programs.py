@@ -44,6 +44,7 @@ CONTAINERS = {
     "role renewal": renewal.play,
     "role channel-certificates": renewal.change_channels,
     "role fabric-certificates": ca_database.list_certificates,
+    "role revocation": ca_database.revoke_certificates,
     "role fabric-transaction": transaction.play,
     "role fabric-ledger": ledger_pod.play,
 }

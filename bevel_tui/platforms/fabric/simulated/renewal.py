@@ -53,7 +53,9 @@ async def _enrol_again(
         return f'refused {number} [{{"code":20,"message":"Authentication failure"}}]'
     ca = await context.read("Secret", CA_SECRET) or {}
     host_names = [host for host in hosts.split(",") if host != "-"]
-    database.issued.append(issue_again(old, host_names, ca["tls.crt"], ca["tls.key"]))
+    database.issued.append(
+        issue_again(old, host_names, ca["tls.crt"], ca["tls.key"], attributes=database.attributes.get(identity))
+    )
     return f"certificate {number} {base64.b64encode(database.issued[-1]).decode()}"
 
 
@@ -121,7 +123,13 @@ async def _change_channel(context: PodContext, channel: Channel | None, signer: 
     msp = context.env["CORE_PEER_LOCALMSPID"]
     old, new = (_hash_certificate(base64.b64decode(context.env[key])) for key in ("OLD", "NEW"))
     kind = next(kind for kind, change in CHANGES.items() if change in context.env["CHANGE"])
-    if kind == "replace":
+    if kind == "revoke":
+        lists, wanted = channel.revocations.setdefault(msp, set()), set(json.loads(context.text(context.env["LISTS"])))
+        has_changed = not wanted <= lists
+        lists |= wanted
+        for text in lists:
+            context.log(f"{MARK} list {channel.block['channel']} {text}")
+    elif kind == "replace":
         if channel.authorities.get(msp) not in {old, new}:
             return "unknown"
         has_changed = channel.authorities[msp] != new

@@ -1,0 +1,42 @@
+"""The users of a Fabric organization, as the preset and as their certificates describe them. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+
+from bevel_tui.platforms.common.renewal.renewal_records import Identity
+from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, identity_key
+from bevel_tui.platforms.fabric.names import fabric_roles
+from bevel_tui.records.network import Organization
+
+#: the extension with the attributes, and those that the CA sets itself [fabric-ca: lib/attrmgr, lib/attr]
+_EXTENSION = "1.2.3.4.5.6.7.8.1"
+_FIXED = ("hf.Affiliation", "hf.EnrollmentID", "hf.Type")
+
+
+def list_users(organization: Organization) -> dict[str, Mapping[str, str]]:
+    """The attributes of the preset's users, by name."""
+    return {user.name: _select_attributes(user.attributes) for user in fabric_roles(organization).users}
+
+
+def read_attributes(user: Identity) -> dict[str, str]:
+    """The attributes in the certificate with which a user signs."""
+    extensions = (extension for entry in user.held if not entry.profile for extension in entry.parsed.extensions)
+    content = next((each.value.value for each in extensions if each.oid.dotted_string == _EXTENSION), b"{}")
+    return _select_attributes(json.loads(content).get("attrs") or {})
+
+
+def _select_attributes(attributes: Mapping[str, str]) -> dict[str, str]:
+    """For the CA, an empty value means no attribute."""
+    return {name: value for name, value in attributes.items() if value and name not in _FIXED}
+
+
+def name_user(user: str, namespace: str) -> str:
+    """A user's name at the CA. [fabric-catools/templates/configmap.yaml]"""
+    return f"{user}@{namespace}"
+
+
+def locate_password(enrolment: str) -> tuple[str, str]:
+    """The Secret and the key with an identity's password."""
+    return GENERATED, identity_key(enrolment)

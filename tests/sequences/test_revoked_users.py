@@ -1,0 +1,121 @@
+"""Who a channel refuses after users have changed. The verdict comes from the ledger's lists, checked as Fabric does."""
+
+from __future__ import annotations
+
+import base64
+import copy
+
+import pytest
+from cryptography import x509
+
+from bevel_tui.platforms.fabric.simulated.ca_database import CA_SECRET, find_database
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
+from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.test_irreversible_changes import refuse, succeed, told
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+DEPLOY, DIFF = f"bevel-tui deploy {PRESET} --yes", f"bevel-tui plan {PRESET} --diff --exit-code"
+ALICE, BOB, CAROL = {"name": "alice", "attributes": {"role": "approver"}}, {"name": "bob"}, {"name": "carol"}
+
+
+def write_users(operator: Operator, *users, channels=("one",)) -> None:
+    preset = copy.deepcopy(operator.preset)
+    preset["platform"] = {"type": "fabric", "channels": [{"name": name} for name in channels]}
+    preset["organizations"][0]["fabric"] = {"orderers": 1, "peers": 0}
+    preset["organizations"][1]["fabric"] = {"msp_id": "Org1MSP", "users": list(users)}
+    operator.write_preset(preset, "other users")
+
+
+def read_secret(operator: Operator, name: str, key: str = "signcerts") -> bytes:
+    (secret,) = (one for one in operator.objects("east", "Secret", "beta-net") if one["metadata"]["name"] == name)
+    return base64.b64decode(secret["data"][key])
+
+
+def list_refusing(operator: Operator, pem: bytes) -> set[str]:
+    ca = x509.load_pem_x509_certificate(read_secret(operator, CA_SECRET, "tls.crt"))
+    serial = x509.load_pem_x509_certificate(pem).serial_number
+    return {
+        name
+        for name, channel in operator.world.ledger(Ledgers).channels.items()
+        for text in channel.revocations.get("Org1MSP", ())
+        if (crl := x509.load_pem_x509_crl(base64.b64decode(text))).is_signature_valid(ca.public_key())
+        and crl.get_revoked_certificate_by_serial_number(serial) is not None
+    }
+
+
+@told("fabric", 1)
+async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operator: Operator) -> None:
+    write_users(operator, ALICE, BOB, CAROL)
+    await succeed(operator)
+    first = [read_secret(operator, f"{name}-msp") for name in ("alice", "bob", "carol")]
+    password = read_secret(operator, "fabric-passwords", "user.bob").decode()
+    await operator.back_up()
+    restore = f"bevel-tui restore {operator.backups['beta'][0]} --key key.txt --yes"
+
+    write_users(operator, {"name": "alice"}, CAROL)
+    await refuse(operator, "--allow-destructive user/beta/bob")
+    await succeed(operator, f"{DEPLOY} --allow-destructive user/beta/bob --allow-destructive user/beta/alice")
+    assert [list_refusing(operator, pem) for pem in first] == [{"one"}, {"one"}, set()]
+    assert b"approver" not in x509.load_pem_x509_certificate(read_secret(operator, "alice-msp")).tbs_certificate_bytes
+    assert not find_database(operator.world, read_secret(operator, CA_SECRET, "tls.crt")).accepts(
+        "bob@beta-net", password
+    )
+    assert "bob" not in await succeed(operator, "bevel-tui renew --within 400d --dry-run")
+    assert "bob" not in await succeed(operator, "bevel-tui certificates")
+
+    leaked_key = read_secret(operator, "carol-msp", "keystore")
+    assert (await operator.run("bevel-tui renew --new-key bob --yes")).code == 2
+    await succeed(operator, "bevel-tui renew --new-key carol --yes")
+    await succeed(operator, restore)
+    await succeed(operator, DIFF)
+
+    await succeed(operator, "kubectl --context east delete namespace beta-net")
+    await succeed(operator, restore)
+    write_users(operator, {"name": "alice"}, CAROL, channels=("one", "two"))
+    await succeed(operator)
+    assert [list_refusing(operator, pem) for pem in first] == [{"one", "two"}] * 3
+    assert read_secret(operator, "carol-msp", "keystore") != leaked_key
+    await succeed(operator, "bevel-tui contract invoke --organization beta --user carol --channel two")
+    assert "Warning" not in await succeed(operator, DIFF)
+
+
+@told("fabric", 1)
+async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Operator) -> None:
+    write_users(operator, BOB)
+    await succeed(operator)
+    before_renewal = read_secret(operator, "bob-msp")
+    await succeed(operator, "bevel-tui renew --within 400d --as beta --yes")
+    ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
+    database = find_database(operator.world, ca[0])
+    database.issued.clear()  # as after the loss of its volume
+    forgotten, strangers, registered = (
+        issue_certificate(make_subject("", name, "client"), [], *ca)[0]
+        for name in ("dave@beta-net", "Admin@beta-net", "eve")
+    )
+    database.issued += [strangers, registered]
+    database.passwords["eve"] = "secret"
+    values = f"--from-literal=keystore=key '--from-literal=signcerts={forgotten.decode()}'"
+    await succeed(operator, f"kubectl --context east -n beta-net create secret generic dave-msp {values}")
+    for command in (DIFF, DEPLOY, "bevel-tui renew --dry-run"):
+        assert "user/beta/dave" in await succeed(operator, command)
+    assert not list_refusing(operator, forgotten)
+    for mistake in (
+        "identity/beta/peer0.beta-net",
+        "certificate/beta/xyz",
+        "certificate/gamma/12",
+        "certificate/beta/12",
+    ):
+        assert (await operator.deploy("--allow-destructive", mistake)).code == 2
+
+    write_users(operator)
+    serial = x509.load_pem_x509_certificate(strangers).serial_number
+    consents = ("user/beta/dave", "user/beta/bob", "identity/beta/eve", f"certificate/beta/{serial:x}")
+    await succeed(operator, " --allow-destructive ".join((DEPLOY, *consents)))
+    assert all(list_refusing(operator, pem) for pem in (forgotten, strangers, registered, before_renewal))
+    assert "did not request" not in await succeed(operator, f"bevel-tui close {PRESET} --yes -o jsonl")
+
+    write_users(operator, BOB)
+    await succeed(operator)
+    await succeed(operator, "bevel-tui contract invoke --organization beta --user bob")
