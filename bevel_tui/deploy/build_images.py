@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import os
 import re
+import secrets
 import shutil
 import tempfile
 from collections import Counter
@@ -24,6 +25,7 @@ from bevel_tui.helm.child_process import run_child
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.network.model import Network
+from bevel_tui.plan.stated_variables import read_stated_variables
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -40,6 +42,8 @@ CODE_NOT_RUN = "code-not-run"
 _SHOWN_LINES = 25
 #: seconds within which a builder must say that it works
 _PATIENCE = 30
+#: seconds for which a built server must keep running
+_TRIAL = 5
 #: the line with which BuildKit, or else podman, buildah or Docker's earlier builder, begins a step
 _STEP = re.compile(r"#\d+ (\[[^]]*\d+/\d+\] .*)|((?:\[\d+/\d+\] )?step \d+.*)", re.IGNORECASE)
 
@@ -69,6 +73,10 @@ async def build_images(run: Run) -> None:
             run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
             await build_and_push(build, builder, architecture, environment, lambda text: run.emit(Notice(text=text)))
             run.emit(Notice(text=f"Pushed {build.image}"))
+            # stated variables may be secrets, or name services that only the cluster has
+            has_variables = any(read_stated_variables(run.network, access.name, "chaincode") for access in clusters)
+            if build.trial_variables and not has_variables:
+                await try_image(build, builder, environment)
 
 
 async def _is_running(build: ImageBuild, clusters: Mapping[str, Access]) -> bool:
@@ -153,6 +161,34 @@ async def build_and_push(
             details=tuple(lines),
             remedy=f"The clusters are unchanged. Check the registry's name, and log in: {builder} login {build.image.partition('/')[0]}",
         )
+
+
+async def try_image(build: ImageBuild, builder: str, environment: Mapping[str, str]) -> None:
+    """Start the image without a network. Raises BevelError(BUILD_FAILED) if it exits.
+
+    Nothing is proved if the builder cannot start it, as with buildah or another architecture.
+    """
+    name = f"bevel-tui-trial-{secrets.token_hex(4)}"
+    options = ["--detach", f"--name={name}", "--network=none", "--cap-drop=ALL", "--pull=never"]
+    options += [f"--env={variable}" for variable in build.trial_variables]
+    try:
+        code, lines = await _run_builder([builder, "run", *options, build.image], environment, _PATIENCE)
+        if code or any("platform" in line for line in lines):  # both builders warn of another architecture
+            return
+        code, exit_codes = await _run_builder([builder, "wait", name], environment, _TRIAL)
+        if code or not exit_codes:
+            return
+        _, lines = await _run_builder([builder, "logs", name], environment, _PATIENCE)
+        raise BevelError(
+            Code.BUILD_FAILED,
+            f"The image of {build.subject} does not run as a server: it exits with code {exit_codes[-1]}.",
+            details=tuple(lines),
+            remedy="The clusters are unchanged. Correct the code. If it needs variables or services of the cluster, "
+            "set its `env` in the preset; bevel-tui then skips this trial.",
+        )
+    finally:
+        await _run_builder([builder, "kill", name], environment, _PATIENCE)  # podman's removal would wait ten seconds
+        await _run_builder([builder, "rm", "--force", "--volumes", name], environment, _PATIENCE)
 
 
 async def _run_builder(

@@ -38,15 +38,16 @@ def add_stated_variables(network: Network, steps: Iterable[Step]) -> list[Step]:
     return changed_steps
 
 
-def _read_stated(network: Network, cluster: str, role: Role) -> Stated:
+def read_stated_variables(network: Network, cluster: str, role: Role) -> Stated:
+    """The variables that the preset gives a role in a cluster."""
     places = (network.pods.roles.get(role), network.cluster(cluster).pods.roles.get(role))
     return {name: value for place in places if place is not None for name, value in place.env.items()}
 
 
 def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step]:
     """Return the release, after its Secret if it needs one."""
-    for_node = {**_read_stated(network, step.cluster, role), **step.env}
-    for_manager = _read_stated(network, step.cluster, "transaction-manager") if role == "member" else {}
+    for_node = {**read_stated_variables(network, step.cluster, role), **step.env}
+    for_manager = read_stated_variables(network, step.cluster, "transaction-manager") if role == "member" else {}
     if not for_node and not for_manager:
         return [step]
     objects, secret_name = manifests(step), f"{step.release}-env"

@@ -271,3 +271,13 @@ def test_contract_deploy_refuses_wrong_options(tmp_path: Path, fields: dict[str,
     with pytest.raises(BevelError) as refusal:
         api.add_contract(network, ContractSource(path=tmp_path / "code", **fields))
     assert refusal.value.code == Code.USAGE
+
+
+async def test_an_image_that_exits_is_refused_with_its_log(tmp_path: Path, environment: dict[str, str]) -> None:
+    (tmp_path / "bin" / "docker").write_text(BUILDER + 'case $1 in wait) echo 2 ;; logs) echo "no server" ;; esac\n')
+    build = find_build(write_preset(tmp_path, GO))
+    with pytest.raises(BevelError, match="exits with code 2") as caught:
+        await build_images.try_image(build, "docker", environment)
+    assert caught.value.details == ("no server",)
+    assert (tmp_path / "calls").read_text().splitlines()[-1].startswith("docker rm --force")
+    await build_images.try_image(build, "docker", {**environment, "FAILS": "docker run"})

@@ -13,6 +13,7 @@ import pytest
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
 from bevel_tui.records.steps import ReleaseStep
 from tests.platforms.networks import document
 from tests.tools.prometheus import find, needs_prometheus
@@ -343,3 +344,10 @@ def test_haproxy_is_scraped_at_the_port_of_its_controller() -> None:
         obj for step in releases for obj in manifests(step) if obj["metadata"]["name"].endswith("gateway-metrics")
     ]
     assert {port["port"] for service in services for port in service["spec"]["ports"]} == {10254}
+
+
+@needs_prometheus
+@pytest.mark.parametrize(("days", "expected"), [(31, set()), (29, {"LedgerCertificateExpires"})])
+def test_the_earliest_expiry_alerts_a_month_ahead(tmp_path: Path, days: int, expected: set[str]) -> None:
+    groups = [{"name": "ends", "rules": build_expiry_rules("net", "joiner", days * 86400)}]
+    assert firing(tmp_path, groups, []) == expected

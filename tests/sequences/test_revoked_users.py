@@ -4,13 +4,19 @@ from __future__ import annotations
 
 import base64
 import copy
+import re
 
 import pytest
 from cryptography import x509
 
+from bevel_tui import api
+from bevel_tui.kube.client import KubeClient
 from bevel_tui.platforms.fabric.simulated.ca_database import CA_SECRET, find_database
 from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
+from bevel_tui.records.contracts import ContractCall
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
+from tests.sandbox.test_prometheus import operator_kind
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.test_irreversible_changes import refuse, succeed, told
 
@@ -31,6 +37,14 @@ def write_users(operator: Operator, *users, channels=("one",)) -> None:
 def read_secret(operator: Operator, name: str, key: str = "signcerts") -> bytes:
     (secret,) = (one for one in operator.objects("east", "Secret", "beta-net") if one["metadata"]["name"] == name)
     return base64.b64decode(secret["data"][key])
+
+
+async def read_alerted_end() -> int:
+    async with await KubeClient.connect("east") as client:
+        rule = await client.get(
+            ObjectRef("monitoring.coreos.com/v1", "PrometheusRule", "ledger-certificates", "beta-net")
+        )
+    return int(re.search(r"\d+", rule["spec"]["groups"][0]["rules"][0]["expr"])[0])
 
 
 def list_refusing(operator: Operator, pem: bytes) -> set[str]:
@@ -77,16 +91,23 @@ async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operat
     await succeed(operator)
     assert [list_refusing(operator, pem) for pem in first] == [{"one", "two"}] * 3
     assert read_secret(operator, "carol-msp", "keystore") != leaked_key
-    await succeed(operator, "bevel-tui contract invoke --organization beta --user carol --channel two")
+    assert not list_refusing(operator, read_secret(operator, "carol-msp"))
     assert "Warning" not in await succeed(operator, DIFF)
 
 
 @told("fabric", 1)
 async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Operator) -> None:
+    async with await KubeClient.connect("east") as client:
+        for kind in ("ServiceMonitor", "PrometheusRule"):
+            await client.create(operator_kind(f"{kind.lower()}s", kind))
+    operator.preset["monitoring"] = {}
+    operator.world.certificate_age = 300
     write_users(operator, BOB)
     await succeed(operator)
+    first_end = await read_alerted_end()
     before_renewal = read_secret(operator, "bob-msp")
-    await succeed(operator, "bevel-tui renew --within 400d --as beta --yes")
+    await succeed(operator, "bevel-tui renew --as beta --yes")
+    assert round((await read_alerted_end() - first_end) / 86400) == 300
     ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
     database = find_database(operator.world, ca[0])
     database.issued.clear()  # as after the loss of its volume
@@ -118,4 +139,4 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
 
     write_users(operator, BOB)
     await succeed(operator)
-    await succeed(operator, "bevel-tui contract invoke --organization beta --user bob")
+    assert (await api.invoke_contract(operator.network, ContractCall(organization="beta", user="bob"))).block

@@ -21,3 +21,5 @@ class ImageBuild:
     """Fills an empty folder with the files and a Dockerfile, for an architecture such as ``amd64``. Raises BevelError."""
     arguments: tuple[str, ...] = ()
     """Build arguments as ``NAME=VALUE``."""
+    trial_variables: tuple[str, ...] = ()
+    """The environment, as ``NAME=VALUE``, with which the image must keep running outside a cluster. Empty: no trial."""

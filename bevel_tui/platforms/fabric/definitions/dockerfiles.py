@@ -23,6 +23,13 @@ _JAVA_FOR_GRADLE = (((8, 5), 21), ((7, 3), 17), ((5, 0), 11), ((0, 0), 8))
 _OLD_CONTRACT_API = re.compile(rb"hyperledger/fabric-contract-api-go v1\.[01]\.\d+\s*$", re.MULTILINE)
 #: Dockerfiles of fabric-samples expose the port from this argument
 BUILD_ARGUMENTS = ("CC_SERVER_PORT=9999",)
+#: what a server gets in its pod [fabric-external-chaincode/templates/deployment.yaml]
+TRIAL_VARIABLES = (
+    "CHAINCODE_ID=trial:0",
+    "CORE_CHAINCODE_ID_NAME=trial:0",
+    "CHAINCODE_SERVER_ADDRESS=0.0.0.0:9999",
+    "CHAINCODE_TLS_DISABLED=true",
+)
 #: the files at the top of a folder that tell how to build it
 PROJECT_FILES = ("Dockerfile", "go.mod", "package.json", "pom.xml", "build.gradle", "build.gradle.kts")
 
