@@ -11,7 +11,7 @@ from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.reachability.routes.objects import BACKENDS, Edge, secret_of
-from bevel_tui.records.gateways import AMBASSADOR_API, GATEWAYS
+from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAYS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import AddressStep, CheckStep, ObjectRef
 

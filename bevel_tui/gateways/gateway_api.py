@@ -13,7 +13,7 @@ from bevel_tui.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_GROUP, GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP, GATEWAYS
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import AddressStep, Endpoint, ObjectRef, ReleaseStep, Step

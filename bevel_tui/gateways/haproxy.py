@@ -49,9 +49,9 @@ from bevel_tui.platforms.common.manifest_builders import (
     service_account,
 )
 from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.gateways.routes import HAPROXY_PREFIX
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
-from bevel_tui.records.routes import HAPROXY_PREFIX
 from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
 
 NAMESPACE, RELEASE = "ingress-controller", "haproxy"

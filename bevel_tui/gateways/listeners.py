@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.gateways.gateway_api import choose_kind
 from bevel_tui.gateways.route_needs import RouteNeed
+from bevel_tui.records.gateways.routes import covers_host
 from bevel_tui.records.objects import MutableObject, Object, get_namespace, get_spec, get_status, matches_selector
-from bevel_tui.records.routes import covers_host
 
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 _PROTOCOLS = {"http": "HTTP", "ws": "HTTP", "https": "HTTPS", "wss": "HTTPS", "tls": "TLS", "tcp": "TCP"}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from bevel_tui.records.routes import Backend
+from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.steps import Endpoint
 
 #: A call that traces a block or reads many logs takes minutes. Emissary's routes have the same limit.

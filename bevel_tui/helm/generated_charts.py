@@ -14,7 +14,7 @@ from typing import Any, Literal
 
 from bevel_tui.helm.source_chart import SourceChart
 from bevel_tui.records.chart_files import Tree, digest, dump_yaml
-from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_API_VERSIONS
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.objects import Object, get_spec
 from bevel_tui.records.pod_behaviour import ChartFile
 

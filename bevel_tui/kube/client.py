@@ -21,7 +21,7 @@ from bevel_tui.kube.exec_streams import ExecStream
 from bevel_tui.kube.kinds import Resource, known_resource, url_prefix
 from bevel_tui.kube.transport import ApiError, Transport, read_refusal
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_API_VERSIONS
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.steps import ObjectRef
 

@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.routes import describe_refusal
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
-from bevel_tui.records.routes import describe_refusal
 from bevel_tui.records.steps import Produced
 
 State = Literal["pending", "progressing", "ready", "failed", "gone"]

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from bevel_tui.network.history import Past
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network
 
 

@@ -15,7 +15,7 @@ from typing import Any, Protocol
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.contexts import Context, Kubeconfig
 from bevel_tui.records.errors import REMEDY, BevelError, Code
-from bevel_tui.records.gateways import GATEWAY_API, GATEWAY_GROUP
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.shell import quoted

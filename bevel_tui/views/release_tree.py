@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.gateways import ROUTE_KINDS
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.object_health import Health, health

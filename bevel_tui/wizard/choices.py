@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import cache
 from typing import NamedTuple, cast, get_args
 
-from bevel_tui.records import gateways
+from bevel_tui.records.gateways import facts
 
 
 class About(NamedTuple):
@@ -34,9 +34,7 @@ _DESCRIPTIONS = {
     "istio": ("A service mesh.", ""),
     "none": ("For single-cluster networks without external access. No DNS records are needed.", "none"),
 }
-GATEWAYS: Mapping[str, About] = {
-    name: About(facts.title, *_DESCRIPTIONS[name]) for name, facts in gateways.GATEWAYS.items()
-}
+GATEWAYS: Mapping[str, About] = {name: About(each.title, *_DESCRIPTIONS[name]) for name, each in facts.GATEWAYS.items()}
 
 _EDITIONS = {"emissary": GATEWAYS["ambassador"].title, "edge-stack": "Ambassador Edge Stack"}
 

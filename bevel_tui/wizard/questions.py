@@ -120,9 +120,8 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
             if kind != "gateway-api":
                 cluster_fields.append(_gateway_switch(i))
             if keys := draft.list_existing_keys(i):
-                for key in keys:
-                    question = field(("clusters", i, "existing_gateway", key), advanced=key == "ingress_class")
-                    cluster_fields.append(replace(question, required=key != "ingress_class"))
+                root = ("clusters", i, "existing_gateway")
+                cluster_fields += [field((*root, key), advanced=key == "ingress_class") for key in keys]
             else:
                 cluster_fields.append(field(("clusters", i, "gateway_annotations"), advanced=True))
         if draft.by_address:

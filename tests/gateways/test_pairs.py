@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures
 from bevel_tui.reachability.routes.broken_routes import Judge
 from bevel_tui.reachability.routes.objects import Edge
-from bevel_tui.records.gateways import GATEWAYS, ROUTE_KINDS
+from bevel_tui.records.gateways.facts import GATEWAYS, ROUTE_KINDS
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ReleaseStep
 from tests.gateways.pairs import make_pair

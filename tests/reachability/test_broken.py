@@ -29,7 +29,7 @@ from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.routes.objects import Edge
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.gateways import AMBASSADOR_API
+from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from tests.reachability.probes import PROBES
 

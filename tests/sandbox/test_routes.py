@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.platforms.common.simulated.jobs import named_objects
-from bevel_tui.records.routes import covers_host
+from bevel_tui.records.gateways.routes import covers_host
 from bevel_tui.sandbox.gateway.routes import Target, service_target
 
 

@@ -13,7 +13,7 @@ from bevel_tui.gateways.listeners import list_missing_listeners, list_refused_li
 from bevel_tui.gateways.route_needs import RouteNeed
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.route_chart import list_needs
-from bevel_tui.records.gateways import GATEWAY_API
+from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
 from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

@@ -19,8 +19,8 @@ from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.network.model import Network
 from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.gateways.routes import read_routes
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_namespace, get_spec
-from bevel_tui.records.routes import read_routes
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 _INGRESS = ("networking.k8s.io/v1", "Ingress")

@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.exposure_kinds import OBJECTS
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
 
 #: kind -> API version

@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.object_fields import containers, find_service_pods, has
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, list_route_hosts
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.gateways import ROUTE_KINDS
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace, has_ready_condition
 from bevel_tui.records.snapshot import ClusterSnapshot
 

@@ -23,7 +23,8 @@ from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.gateways import ROUTE_KINDS
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.gateways.routes import read_routes
 from bevel_tui.records.objects import (
     Object,
     find_condition,
@@ -33,7 +34,6 @@ from bevel_tui.records.objects import (
     get_spec,
     has_ready_condition,
 )
-from bevel_tui.records.routes import read_routes
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, PlannedStep, Snapshot
 
 #: apiserver: NewCallWebhookError. Logs may escape the quotation marks

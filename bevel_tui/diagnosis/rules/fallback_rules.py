@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, SECRET_STORES
 from bevel_tui.diagnosis.rules.dependencies import ISSUERS, RELATED
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.gateways import ROUTE_KINDS
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import (
     Object,
     find_condition,

@@ -24,7 +24,8 @@ from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services
 from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.gateways import GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.routes import advise_listener, describe_refusal, read_routes
 from bevel_tui.records.objects import (
     Object,
     find_condition,
@@ -37,7 +38,6 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
-from bevel_tui.records.routes import advise_listener, describe_refusal, read_routes
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a Service may have no endpoint, and a route no backend

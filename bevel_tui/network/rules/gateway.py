@@ -8,7 +8,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records import address_names
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import Problem, error, warning
 
 #: Kubernetes' default range of node ports

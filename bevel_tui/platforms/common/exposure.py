@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from bevel_tui.records.gateways import ROUTE_KINDS
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import Object, get_name, get_pod_spec
-from bevel_tui.records.routes import Route, read_routes
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.records.fields import Model
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, PlatformSettings
 
 if TYPE_CHECKING:

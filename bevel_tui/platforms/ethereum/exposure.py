@@ -19,9 +19,9 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.gateways.routes import Route
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object, get_name, get_pod_spec, get_spec
-from bevel_tui.records.routes import Route
 from bevel_tui.records.steps import Endpoint
 
 #: methods that only read, from the APIs for administration, votes and accounts of both programs

@@ -12,7 +12,7 @@ from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.names_and_ports import releases
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import Problem, error, warning
 

@@ -15,9 +15,9 @@ from bevel_tui.reachability.dns_records import normalize_address
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import Certificate
 from bevel_tui.reachability.routes.objects import Edge, host_of, object_name, secret_of
-from bevel_tui.records.gateways import GATEWAY_API_ROUTES, GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
+from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
-from bevel_tui.records.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.steps import Endpoint
 
 

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
+from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
 from bevel_tui.records.objects import Object, get_metadata, get_spec
-from bevel_tui.records.routes import Route, covers_host, read_routes
 
 BACKENDS = (("v1", "Service"), ("discovery.k8s.io/v1", "EndpointSlice"))
 

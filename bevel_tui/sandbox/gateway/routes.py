@@ -13,9 +13,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-from bevel_tui.records.gateways import GATEWAY_API_ROUTES, GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
+from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
-from bevel_tui.records.routes import Route, covers_host, read_routes
 from bevel_tui.sandbox.gateway.controller import find_certificate, judge_route
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port

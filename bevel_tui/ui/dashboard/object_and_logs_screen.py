@@ -14,7 +14,7 @@ from textual.widgets import ContentSwitcher
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
-from bevel_tui.records.gateways import ROUTE_KINDS
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions

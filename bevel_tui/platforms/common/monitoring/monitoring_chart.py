@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, release_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.corrections import Correction, mark_correction
-from bevel_tui.records.gateways import GATEWAYS
+from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods

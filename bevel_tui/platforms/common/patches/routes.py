@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
-from bevel_tui.records.gateways import AMBASSADOR_API
+from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.patches import define_patch
 
 NO_CHART_ROUTES = "no-chart-routes"

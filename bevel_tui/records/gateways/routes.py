@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from bevel_tui.records.gateways import GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
 from bevel_tui.records.objects import (
     Object,
     get_annotations,
