@@ -155,6 +155,14 @@ def test_a_lost_node_names_the_outage_and_the_chaincode():
     assert "chaincode assets" in outage.cause
 
 
+def test_the_verdict_names_nodes_that_are_not_installed():
+    snapshot = take(describe(*TWO), CUT, hidden=["west"])
+    emptied = ClusterSnapshot("west", NOW, {"Pod": ()})
+    verdict = judge_ledger(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
+    assert verdict.answer == "unknown"
+    assert "peer0 of carrier" in verdict.reason and verdict.reason.endswith("not installed")
+
+
 def test_links_show_what_the_nodes_see():
     both = [("east", "west"), ("west", "east")]
     assert judge_links(take(describe(*TWO), CUT)) == dict.fromkeys(both, "failed")

@@ -168,6 +168,9 @@ class _Judge:
     def _doubt(self, service: Service, known: Iterable[LedgerNode], otherwise: str) -> Verdict:
         known = set(known)
         unknown = [state for state in self._list_states(service) if state.state != "down" and state.node not in known]
+        # the ledger may not count on these yet, as after a failed join
+        if absent := [state for state in unknown if state.state == "absent"]:
+            return Verdict("unknown", f"{_name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed")
         return Verdict("unknown", f"{_name_nodes(unknown)} could not be examined" if unknown else otherwise)
 
     def _judge_consensus(self, service: Service) -> Verdict:
