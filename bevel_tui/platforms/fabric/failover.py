@@ -20,6 +20,8 @@ PEER_VARIABLES = {
     "CORE_PEER_GOSSIP_MAXCONNECTIONATTEMPTS": "1000",
     # otherwise the pause between two attempts to get blocks grows to an hour
     "CORE_PEER_DELIVERYCLIENT_RECONNECTBACKOFFTHRESHOLD": "2s",
+    # Instead of 3s. A peer draws an orderer at random, and a gateway accepts the connection for one that is down.
+    "CORE_PEER_DELIVERYCLIENT_CONNTIMEOUT": "1500ms",
     # Instead of 60s. An orderer refuses frequent pings, but gets none while it sends its own every 10s
     # [fabric-orderernode/values.yaml].
     "CORE_PEER_KEEPALIVE_DELIVERYCLIENT_INTERVAL": "15s",
