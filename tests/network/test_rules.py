@@ -16,6 +16,7 @@ from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda.rules import find_name_problem
 from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.records.preset_problem import Problem
+from tests.gateways.pairs import make_pair
 from tests.network.documents import (
     BESU,
     CORDA,
@@ -90,7 +91,7 @@ def test_matrix(platform: str, gateway: str, clusters: int) -> None:
         (FABRIC, "ambassador", "use haproxy or gateway-api"),
         (FABRIC, "istio", "use gateway-api"),
         (CORDA, "istio", "use ambassador"),
-        (BESU, "haproxy", "support Ambassador only"),
+        (CORDA, "haproxy", "use ambassador"),
         (BESU, "none", "without a gateway, their nodes cannot reach each other"),
     ],
 )
@@ -699,6 +700,11 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(change(BESU, ("gateway.type", "none"))))
     judged.append(network(change(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
     judged.append(network(HOST_TWICE))
+    judged.append(
+        make_pair(
+            "fabric", "gateway-api", ("organizations.1.fabric.console", True), ("organizations.0.state", "existing")
+        )
+    )
     judged.append(network(ENTERPRISE))
     stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "organizations": ["nobody"]}]}
     judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))

@@ -19,6 +19,7 @@ from bevel_tui.network import load
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import SurveyRow
+from bevel_tui.survey.providers import find_gateways
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.context_rows import column_widths, shortened
@@ -395,11 +396,24 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
         pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "space", "ctrl+n", "ctrl+n")
         shows(pilot, "No gateway", "No ports are exposed")
-        await press(pilot, "home")
-        assert setup.draft.gateway == "haproxy"
+        await press(pilot, "home", "down", "down")
+        assert setup.draft.gateway == "ambassador"
         await press(pilot, "escape", "down", "ctrl+n")
         assert setup.draft.platform == "fabric"
         assert setup.draft.gateway == "none"
+
+
+async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    found = find_gateways([], [{"metadata": {"namespace": "edge", "name": "public"}}])
+    app, setup = wizard(monkeypatch, tmp_path, (replace(ready("kind-a"), gateways=found),))
+    async with running(app, (80, 24)) as pilot:
+        await ready_now(pilot)
+        pilot.app.screen.query_one(OptionList).highlighted = 0
+        await press(pilot, "enter", "space", "ctrl+n", "down", "ctrl+n", "home")
+        setup.draft.set(("clusters", 0, "domain"), "a.example.org")
+        network = setup.draft.judge().network
+        existing = network.clusters[0].existing_gateway
+        assert (network.gateway.type, existing.namespace, existing.name) == ("gateway-api", "edge", "public")
 
 
 async def test_the_wizard_offers_clusters_on_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -596,9 +610,9 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
     app, setup = wizard(monkeypatch, tmp_path, (EAST, WEST))
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "ctrl+n", "down", "ctrl+n", "down")
+        await press(pilot, "ctrl+n", "down", "ctrl+n", "up")
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
-        await press(pilot, "up")
+        await press(pilot, "down")
         assert "existing_gateway" not in setup.draft.document()["clusters"][1]
 
 

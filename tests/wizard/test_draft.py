@@ -27,6 +27,9 @@ def drafted(platform: str = "besu", clusters: int = 2, gateway: str | None = Non
     draft.set(("clusters", 0, "domain"), "c0.example.com")
     if gateway:
         draft.set(("gateway", "type"), gateway)
+    for index in range(clusters if gateway == "gateway-api" else 0):
+        draft.set(("clusters", index, "existing_gateway"), {"namespace": "edge", "name": "public"})
+        draft.set((SWITCH, "reach"), "everyone")
     return draft
 
 
