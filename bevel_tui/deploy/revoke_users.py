@@ -122,7 +122,8 @@ async def _settle_organization(run: Run, org: OrganizationRenewal, consented: se
 
     def list_open_users() -> set[str]:
         # a user whom this run has enrolled again has the attributes that the CA remembered
-        return revocation.list_unfinished(org, record) | (revocation.list_deviations(org).keys() - tolerated)
+        outdated = revocation.list_deviations(org).keys() & org.own.list_users(org.organization).keys()
+        return revocation.list_unfinished(org, record) | (outdated - tolerated)
 
     async def revoke(users: set[str], identities: list[str], serials: list[int]) -> None:
         subjects = ", ".join([*sorted(users), *(["strangers"] if identities or serials else [])])
