@@ -39,13 +39,21 @@ def _die_with_parent() -> None:
 die_with_parent: Callable[[], None] | None = _die_with_parent if _prctl is not None else None
 
 
+def read_pid_namespace() -> str:
+    """Return the id of the PID namespace. Containers may share the temporary folder, but do not see each other's processes."""
+    try:
+        return str(Path("/proc/self/ns/pid").stat().st_ino)
+    except OSError:
+        return "host"
+
+
 def scratch_prefix() -> str:
     """Return the prefix of this process's temporary folders.
 
     The prefix contains the process id, so that the next run finds and removes the folders of a killed process. They may
     hold values, which may contain secrets.
     """
-    return f"bevel-tui-run-{os.getpid()}-"
+    return f"bevel-tui-run-{os.getpid()}.{read_pid_namespace()}-"
 
 
 def child_environment(environ: Mapping[str, str], folder: Path) -> dict[str, str]:

@@ -36,6 +36,7 @@ from bevel_tui.deploy.decide.release_digests import LENGTH, release_digest
 from bevel_tui.deploy.plan_diff import find_changes
 from bevel_tui.deploy.run.event_log import Emitter, Journal
 from bevel_tui.deploy.run.workdir import workdir
+from bevel_tui.helm.child_process import scratch_prefix
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import LogLine, Notice
@@ -540,3 +541,15 @@ def test_work_folder_is_private_and_removed_after_the_run(tmp_path: Path, monkey
         assert not stale.exists()
         assert living.exists()
     assert not folder.exists()
+
+
+def test_work_folder_of_another_container_stays_until_old(tmp_path: Path, monkeypatch: Any) -> None:
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    unused_pid = str(2**30)
+    killed = tmp_path / scratch_prefix().replace(str(os.getpid()), unused_pid, 1)
+    in_use, old = (tmp_path / f"bevel-tui-run-{unused_pid}.1-{name}" for name in ("a", "b"))
+    for folder in (killed, in_use, old):
+        folder.mkdir()
+    os.utime(old, (0, 0))
+    with workdir() as folder:
+        assert set(tmp_path.glob("bevel-tui-run-*")) == {folder, in_use}

@@ -6,12 +6,15 @@ import contextlib
 import os
 import shutil
 import tempfile
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from bevel_tui.helm.child_process import scratch_prefix
+from bevel_tui.helm.child_process import read_pid_namespace, scratch_prefix
 
 _PREFIX = "bevel-tui-run-"  # followed by the process id, as in `helm.child_process.scratch_prefix`, which Helm's drivers also use
+#: seconds after which a folder of another PID namespace counts as abandoned
+_LONGEST_RUN = 7 * 24 * 3600
 
 
 @contextlib.contextmanager
@@ -31,10 +34,16 @@ def workdir() -> Iterator[Path]:
 
 def _remove_old_folders(base: Path) -> None:
     for folder in base.glob(f"{_PREFIX}*"):
-        pid = folder.name.removeprefix(_PREFIX).partition("-")[0]
         with contextlib.suppress(OSError):
-            if pid.isdigit() and not _is_alive(int(pid)) and not folder.is_symlink() and _is_own(folder):
+            if _is_abandoned(folder) and not folder.is_symlink() and _is_own(folder):
                 shutil.rmtree(folder, ignore_errors=True)
+
+
+def _is_abandoned(folder: Path) -> bool:
+    pid, _, namespace = folder.name.removeprefix(_PREFIX).partition("-")[0].partition(".")
+    if namespace not in ("", read_pid_namespace()):
+        return time.time() - folder.stat().st_mtime > _LONGEST_RUN
+    return pid.isdigit() and not _is_alive(int(pid))
 
 
 def _is_own(folder: Path) -> bool:
