@@ -42,6 +42,8 @@ async def test_stopped_network_is_resumed_and_purged_without_a_file(operator: Op
     Path(PRESET).unlink()
 
     assert (await operator.run("bevel-tui destroy --yes")).code == 2
+    mistyped = await operator.run(f"bevel-tui destroy {name}x --yes")
+    assert (mistyped.code, f"deployed network {name}?" in mistyped.output) == (2, True)
     await succeed(operator, f"bevel-tui destroy {name} --yes")
     assert yaml.safe_load(await succeed(operator, "bevel-tui presets show"))["platform"]["version"] == "24.1.0"
 

@@ -9,10 +9,12 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.state.find_networks import FoundNetwork, Search, find_networks
+from bevel_tui.network import shipped
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.spelling_suggestions import find_nearest
 
 #: the first part of ``--context CLUSTER=CONTEXT``
 _CLUSTER = re.compile(r"^[a-z0-9-]+=")
@@ -52,6 +54,22 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
         )
     network = use_contexts(networks[0].parse(), [context for context in contexts if _CLUSTER.match(context)])
     return DeployedNetwork(network, networks[0], tuple(search.failures))
+
+
+def refuse_mistyped_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
+    """Raise BevelError if a deployed network has nearly this name, and no shipped preset is nearer."""
+    try:
+        search = asyncio.run(find_networks(None, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
+    except BevelError:
+        return
+    deployed_names = [network.name for network in search.networks]
+    nearest = find_nearest(name, [*deployed_names, *shipped.names()])
+    if nearest in deployed_names:
+        raise BevelError(
+            Code.PRESET_MISSING,
+            f"There is no network, file or shipped preset named {name}.",
+            remedy=f"Did you mean the deployed network {nearest}?",
+        )
 
 
 def _describe_no_network(search: Search, name: str | None) -> NoNetworkError:

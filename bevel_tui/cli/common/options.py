@@ -258,6 +258,8 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
             return
         if name is None or (prefers_deployed and not is_preset and error.code == Code.CLUSTER_UNREACHABLE):
             raise
+        if not is_preset and error.code != Code.CLUSTER_UNREACHABLE:
+            deployed_network.refuse_mistyped_name(name, named_contexts(), kubeconfig)
         return  # `load_network` reports a preset that does not exist
     if _read_named(_DOMAINS):
         raise click.UsageError("--domain needs a preset file.")
