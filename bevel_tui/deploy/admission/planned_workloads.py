@@ -47,9 +47,9 @@ async def list_planned_releases(ctx: RunContext, rendered: Mapping[str, str | No
     by_model: dict[str, tuple[Object, ...]] = {}
     pairs = []
     for step in _list_changing_steps(ctx):
-        sketch = tuple(obj for obj in manifests(step) if obj["kind"] in _KINDS)
-        model = models.setdefault(_describe_shape(step, sketch), step)
-        by_model.setdefault(model.id, sketch)
+        workloads = tuple(obj for obj in manifests(step) if obj["kind"] in _KINDS)
+        model = models.setdefault(_describe_shape(step, workloads), step)
+        by_model.setdefault(model.id, workloads)
         pairs.append((step, model.id))
     real = [step for step in models.values() if step.origin != "own" and not _is_placeholder(ctx, step)]
     texts = {**rendered, **await render_releases(ctx, (step for step in real if step.id not in rendered))}
@@ -73,10 +73,10 @@ def _is_placeholder(ctx: RunContext, step: ReleaseStep) -> bool:
     return located is None or located.is_placeholder
 
 
-def _describe_shape(step: ReleaseStep, sketch: tuple[Object, ...]) -> str:
+def _describe_shape(step: ReleaseStep, workloads: tuple[Object, ...]) -> str:
     """Return a text that is equal for releases whose pods differ only in names. Adopted ones have values of their own."""
     shape: list[object] = [step.cluster, step.chart, step.patches, step.id if step.decided is not None else ""]
-    for obj in sketch:
+    for obj in workloads:
         pod = get_pod_spec(obj)
         shape += [(each.get("image"), each.get("resources")) for each in list_containers(pod)]
         shape += [pod.get("priorityClassName"), sorted(get_labels(get_spec(obj).get("template") or {}))]
