@@ -97,6 +97,7 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
 
 def _print_result(app: BevelApp, setup: Setup) -> None:
     """Print the result of the last run, its files and the next commands after the wizard has closed."""
+    from bevel_tui.output import short_summary
     from bevel_tui.output.choose_renderer import results
     from bevel_tui.output.summary import closing
 
@@ -106,7 +107,12 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         rehearsals = [run for run in runs if run.deployment and run.deployment.rehearsal and run.deployment.preset]
         is_repair = runs[-1].deployment is not None and runs[-1].deployment.is_stored
         steps = (rehearsals if is_repair and rehearsals else runs)[-1].next_steps()
-        closing(results(), runs[-1].view, preset=setup.saved, report=runs[-1].report, steps=steps)
+        view = runs[-1].view
+        # after a rehearsal no address works any more, and the user needs the ways to go on
+        if not rehearsals and short_summary.is_short(view) and view.finished is not None:
+            short_summary.write(results(), view, view.finished, steps[:1], saved=str(setup.saved or ""))
+        else:
+            closing(results(), view, preset=setup.saved, report=runs[-1].report, steps=steps)
     elif setup.saved is not None and setup.saved_now:
         sys.stdout.write(f"Saved {setup.saved}. To deploy it:\n  {setup.command()}\n")
 

@@ -57,8 +57,10 @@ def is_short(view: RunView) -> bool:
     )
 
 
-def write(paper: Paper, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = ()) -> None:
-    """Print the summary of a run for which `is_short` holds."""
+def write(
+    paper: Paper, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
+) -> None:
+    """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(finished))
     changes, warnings = _Section("Changed", _list_changes(view)), _Section("Warnings", _list_warnings(view))
     sections = [
@@ -71,6 +73,7 @@ def write(paper: Paper, view: RunView, finished: RunFinished, steps: Sequence[Ne
         _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
         warnings,
         addresses,
+        _Section("Preset", [saved] if saved else []),
         _Section("Next", [step.command for step in steps]),
     ]
     for fewest in (3, 1, 0):

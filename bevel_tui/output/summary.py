@@ -175,7 +175,7 @@ def _print_endpoints(paper: Paper, finished: RunFinished, *, simulated: bool) ->
     if not finished.endpoints or finished.outcome not in ("ok", "unreachable"):
         return  # the addresses of a failed deployment are not useful
     paper.line("")
-    paper.line(("Endpoints", "bold"), "  (simulated: only bevel-tui can call them)" if simulated else "")
+    paper.line(("Endpoints", "bold"), "  (simulated: your DNS does not know these names)" if simulated else "")
     # groups keep the rows short enough for 80 columns
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
         owned_endpoints = [e for e in finished.endpoints if (e.cluster, e.organization) == owner]

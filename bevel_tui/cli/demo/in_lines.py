@@ -23,7 +23,7 @@ _PATIENCE = 300.0
 #: seconds between two rounds of checks
 _PROBE = 10.0
 _NEXT = (
-    ("bevel-tui", "the wizard, for your own clusters or simulated ones"),
+    ("bevel-tui", "the wizard, for your clusters or new ones on this machine"),
     ("bevel-tui presets", "examples to start from"),
 )
 

@@ -28,7 +28,7 @@ from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views import run_panels
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.run_drawing import describe_run
-from bevel_tui.views.run_outline import list_activity
+from bevel_tui.views.run_outline import list_activity, name_step
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
@@ -192,7 +192,8 @@ class DeployScreen(BaseScreen):
 
     def _look_at_needs(self) -> None:
         needs = self.query_one("#needs", Lines)
-        canvas = Canvas(needs.room, self.app.size.height - 12)
+        width = needs.room if needs.size.width else self.app.size.width - 5  # the box has no width before it is shown
+        canvas = Canvas(width, self.app.size.height - 12)
         lines = run_panels.needs(self.session.view, canvas)
         lines += self._list_next_keys(canvas)
         self.set_class(bool(lines), "-needed")
@@ -228,17 +229,16 @@ class DeployScreen(BaseScreen):
         return lines
 
     def _list_addresses(self, canvas: Canvas) -> list[Line]:
-        """One address of each organization, and a call of the first one. A small terminal has them behind the key r."""
+        """One address of each organization, and a call of the first one. A low terminal has the call behind the key r."""
         view = self.session.view
         shown = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main][:4]
-        if not shown or self.has_class("-low"):
+        if not shown:
             return []
         width = max(len(endpoint.organization) for endpoint in shown)
-        lines: list[Line] = [
-            (),
-            (("Addresses", "bold"),),
-            *(canvas.fit((f"  {e.organization:<{width}}  ", "dim"), e.url) for e in shown),
-        ]
+        addresses = [canvas.fit((f"{e.organization:<{width}}  ", "dim"), e.url) for e in shown]
+        if self.has_class("-low"):
+            return addresses if len(addresses) <= 2 else []  # more would push the keys out of sight
+        lines: list[Line] = [(), (("Addresses", "bold"),), *(canvas.fit("  ", *address) for address in addresses)]
         if example := self._write_example_call():
             lines += [
                 (),
@@ -302,7 +302,7 @@ class DeployScreen(BaseScreen):
         self.header.crumbs = crumbs
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
-        detail.border_subtitle = clean(step.label if step is not None else crumbs[0] if crumbs else "")
+        detail.border_subtitle = clean(name_step(step) if step is not None else crumbs[0] if crumbs else "")
         lines = self._detail_lines(step, tab, Canvas(detail.room, detail.content_region.height))
         detail.show(lines, (row and row.key, tab), tail=tab != "step")
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
