@@ -11,6 +11,7 @@ from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.views.finding_subject import name_subject
 
 _STYLE = {"error": "bold red", "warning": "yellow", "info": "dim"}
 _GLYPH = {"error": "✗", "warning": "!", "info": "·"}
@@ -103,4 +104,4 @@ def _print_consequences(paper: Paper, diagnosis: Diagnosis, finding: Finding, de
 def place(finding: Finding) -> str:
     """The place of a finding: cluster, namespace, object."""
     cluster_and_namespace = f"{finding.cluster}/{finding.namespace}" if finding.namespace else finding.cluster
-    return f"{cluster_and_namespace} {finding.kind} {finding.name}"
+    return f"{cluster_and_namespace} {name_subject(finding)}"

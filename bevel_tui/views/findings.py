@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.views.own_preset import read_verb
+from bevel_tui.views.finding_subject import name_subject
 from bevel_tui.views.run_panels import command, wrap
 from bevel_tui.views.state_labels import Line, Span, glyph, style, word
 from bevel_tui.views.text_width import Canvas
@@ -16,10 +16,7 @@ def finding_lines(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
     place = "/".join(part for part in (finding.cluster, finding.namespace) if part)
     severity = finding.severity
     sign: Span = ("✓ resolved ", style("ok")) if resolved else (f"{glyph(severity)} {word(severity)} ", style(severity))
-    # a lost organization is reported at the first of its releases
-    is_lost = finding.code == "HELM-MISSING" and read_verb(finding.command) == "restore"
-    subject = "Lost organization" if is_lost else f"{finding.kind} {finding.name}"
-    lines = wrap(canvas, sign, (subject, "bold"), (f"  {place}  [{finding.code}]", "dim"))
+    lines = wrap(canvas, sign, (name_subject(finding), "bold"), (f"  {place}  [{finding.code}]", "dim"))
     lines += _titled_lines(canvas, "Cause", *split_cause(finding))
     lines += _titled_lines(canvas, "Remedy", finding.remedy)
     if finding.command:
@@ -47,4 +44,6 @@ def _titled_lines(canvas: Canvas, title: str, *paragraphs: str, kind: str = "") 
 
 def short(finding: Finding) -> str:
     """A finding in one sentence."""
-    return f"{finding.code} {finding.kind} {finding.name} in {finding.namespace or finding.cluster}: {get_short_cause(finding)}"
+    return (
+        f"{finding.code} {name_subject(finding)} in {finding.namespace or finding.cluster}: {get_short_cause(finding)}"
+    )

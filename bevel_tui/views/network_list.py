@@ -102,7 +102,7 @@ def draw_blocks(ledger: LedgerView, canvas: Canvas) -> list[Line]:
             if node.height is not None:
                 latest[node.channel] = max(node.height, latest.get(node.channel, 0))
         for channel, number in sorted(latest.items()):
-            table.append([(channel, ""), (str(number), ""), ("b reads it with a pod", "dim")])
+            table.append([(channel, ""), (str(number), ""), ("press b to read it", "dim")])
     return _align(table, canvas) if len(table) > 1 else []
 
 

@@ -15,6 +15,7 @@ from bevel_tui.records.events import DnsWaiting, RunFinished
 from bevel_tui.records.findings import Finding
 from bevel_tui.views import checks
 from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.finding_subject import name_subject
 from bevel_tui.views.run_drawing import draw_proof
 from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
 from bevel_tui.views.state import RunView
@@ -250,7 +251,7 @@ def problem(finding: Finding, canvas: Canvas, step: StepView | None = None, *, e
     lines = wrap(
         canvas,
         (sign, style(finding.severity)),
-        (f"{cluster_and_namespace} {finding.kind} {finding.name}", "bold"),
+        (f"{cluster_and_namespace} {name_subject(finding)}", "bold"),
         (f"  [{finding.code}]", "dim"),
     )
     lines += wrap(canvas, ("  cause:  ", "dim"), finding.cause, hang=10)

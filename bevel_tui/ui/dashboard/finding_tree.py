@@ -7,6 +7,7 @@ from rich.text import Text
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.widgets.outline import Branch, Outline
+from bevel_tui.views.finding_subject import is_lost_organization, name_subject
 from bevel_tui.views.state_labels import clean, glyph, style, word
 
 
@@ -34,6 +35,8 @@ def _finding_branch(diagnosis: Diagnosis, finding: Finding) -> Branch[Finding]:
 def finding_label(finding: Finding, below: int = 0) -> Text:
     """One line: severity, code, place and cause. The line may be cut, and findings of one code differ in their places."""
     place = f"{finding.namespace}/{finding.name}" if finding.namespace else finding.cluster
+    if is_lost_organization(finding):
+        place = finding.namespace or finding.cluster
     more = f"  (+{below})" if below else ""
     return Text.assemble(
         (f"{glyph(finding.severity)} {word(finding.severity)} ", style(finding.severity)),
@@ -41,7 +44,7 @@ def finding_label(finding: Finding, below: int = 0) -> Text:
         (more.strip() + " " if more else "", "dim"),
         (clean(f"{place}  "), "dim"),
         clean(get_short_cause(finding)),
-        (clean(f"  {finding.kind} {finding.name} in {finding.cluster}"), "dim"),
+        (clean(f"  {name_subject(finding)} in {finding.cluster}"), "dim"),
         no_wrap=True,
         overflow="ellipsis",
     )

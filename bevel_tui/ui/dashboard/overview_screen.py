@@ -19,7 +19,7 @@ from textual.widgets import ContentSwitcher, DataTable, Static
 
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.diagnosis.certificate_list import expiry
-from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
+from bevel_tui.diagnosis.rules.verdict import judge_links, list_ledger_lines
 from bevel_tui.network.model import Network
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
@@ -128,7 +128,6 @@ class DashboardScreen(SourceScreen):
     ]
 
     _tab = "findings"
-    _names: tuple[str, ...] = _TITLES
     #: whether every check has its own row. Otherwise similar checks that are ok share one
     _every = False
     #: whether the footer shows the keys for repairs and for connection data
@@ -193,7 +192,7 @@ class DashboardScreen(SourceScreen):
         for table in self.query("#nodes, #node-table").results(Table):
             table.add_columns("  Node", "Organization", "Version", "Block", "Peers", "Restarts")
         self.query_one("#all-well", Static).update(Content("Reading the clusters..."))
-        self._show_tabs("Findings", "Checks")
+        self._show_tabs()
         super().on_mount()
         self.run_worker(self.source.run(), name="source", group="source")
         self.set_focus(self.query_one(NetworkMap))
@@ -234,9 +233,7 @@ class DashboardScreen(SourceScreen):
             self._show_blocks()
         self._show_nodes(snapshot, overview, is_healthy=nothing)
         self._follow_blocks(overview)
-        roots = len(diagnosis.roots)
-        bad = sum(check.status == "failed" for check in snapshot.checks)
-        self._show_tabs(f"Findings ({roots})", f"Checks ({bad} failed)" if bad else "Checks")
+        self._show_tabs()
         self._show_checks(snapshot)
         self._show_matrix(snapshot)
         rows = [
@@ -256,22 +253,29 @@ class DashboardScreen(SourceScreen):
             self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 2 // 5)
 
     def on_resize(self) -> None:
-        """Give the drawing its share of the new height."""
+        """Fit the drawing, the verdict and the tabs to the new size."""
         self._draw_network()
+        self.call_after_refresh(self._fit_texts)  # the style classes for the size are set after this handler
+
+    def _fit_texts(self) -> None:
+        if self.source.snapshot is not None:
+            self._show_ledgers(self.source.snapshot)
+        self._show_tabs()
 
     def _show_nodes(self, snapshot: Snapshot, overview: Overview, *, is_healthy: bool) -> None:
-        """Fill both tables of nodes. The cursor begins in that of a healthy network, and leaves it for the first problem."""
-        is_first = not self._node_rows
+        """Fill both tables of nodes. The cursor is in that of a healthy network, and in the findings while there are some."""
+        tree = self.query_one("#finding-tree")
+        needs_cursor = not self._node_rows or self.focused in (tree, None)
         nodes = list(list_node_rows(snapshot, overview, self.source.diagnosis))
         self._node_rows = {node.key: node for node in nodes}
         for table in self.query("#nodes, #node-table").results(Table):
             table.fill((node.key, _node_cells(node)) for node in nodes)
         table = self.query_one("#nodes", Table)
         table.display = bool(nodes)
-        if is_first and nodes and is_healthy and self._tab == "findings":
+        if needs_cursor and nodes and is_healthy and self._tab == "findings":
             self.set_focus(table)
         elif self.focused is table and not is_healthy:
-            self.set_focus(self.query_one("#finding-tree"))
+            self.set_focus(tree)
 
     def _get_focused_node(self) -> NodeRow | None:
         table = self.focused
@@ -331,6 +335,7 @@ class DashboardScreen(SourceScreen):
 
     def _show_matrix(self, snapshot: Snapshot) -> None:
         path_results = matrix(snapshot.checks)
+        states = judge_links(snapshot) | {pair: check.status for pair, check in path_results.items()}
         table = self.query_one("#matrix-table", Table)
         names = [cluster.cluster for cluster in snapshot.clusters]
         columns = ["From / to", *names]
@@ -344,8 +349,8 @@ class DashboardScreen(SourceScreen):
                     (
                         plain_cell(cluster_name, "bold"),
                         *(
-                            state_cell(path_results[cluster_name, to].status)
-                            if (cluster_name, to) in path_results
+                            state_cell(states[cluster_name, to])
+                            if (cluster_name, to) in states
                             else plain_cell("not tested", "dim")
                             for to in names
                         ),
@@ -355,18 +360,24 @@ class DashboardScreen(SourceScreen):
             ],
         )
 
-        table.display = bool(path_results)
+        table.display = bool(states)
         self.query_one("#matrix-note").display = not path_results
+        origin = "are shown as the ledger's nodes report them" if states else "have not been tested yet"
         self.query_one("#matrix-note", Static).update(
             Content(
-                "The connections between the clusters have not been tested yet. Press t to test them.\n\n"
-                "The test starts a short-lived pod in each cluster, just as `bevel-tui check --from clusters` does."
+                f"The connections between the clusters {origin}.\n"
+                "Press t to test them with a short-lived pod in each cluster."
             )
         )
 
-    def _show_tabs(self, findings: str, checks: str) -> None:
-        names = (findings, checks, "Links" if self.has_class("-narrow") else _TITLES[2], *_TITLES[3:])
-        self._names = names
+    def _show_tabs(self) -> None:
+        snapshot, is_narrow = self.source.snapshot, self.has_class("-narrow")
+        findings, checks, connections, *others = _TITLES
+        if snapshot is not None:
+            findings += f" ({len(self.source.diagnosis.roots)})"
+            if failed := sum(check.status == "failed" for check in snapshot.checks):
+                checks += f" {glyph('failed')}" if is_narrow else f" ({failed} failed)"
+        names = (findings, checks, "Links" if is_narrow else connections, *others)
         self.query_one("#below", TabbedBox).show_tabs(names, _TABS.index(self._tab))
 
     def _show_details(self, overview: Overview) -> None:
@@ -637,7 +648,7 @@ class DashboardScreen(SourceScreen):
         self.query_one("#tabs", ContentSwitcher).current = (
             name if name in ("findings", "matrix") else _INSIDE[name].removeprefix("#")
         )
-        self._show_tabs(*self._names[:2])
+        self._show_tabs()
         inside = self.query_one(_INSIDE[name])
         self.set_focus(self.query_one("#nodes") if name == "findings" and not inside.display else inside)
 

@@ -187,4 +187,4 @@ async def test_connections_are_tested_after_a_question() -> None:
             await pilot.pause(0.02)
         await pilot.pause(0.3)
         await settle(pilot)
-        assert "not been tested yet" not in picture(pilot.app)
+        assert "Press t to test them" not in picture(pilot.app)

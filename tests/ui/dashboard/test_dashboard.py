@@ -13,6 +13,7 @@ from textual.screen import Screen
 from textual.widgets import ContentSwitcher, DataTable, Log, Static, Tree
 
 from bevel_tui import api
+from bevel_tui.output import diagnosis
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
@@ -22,7 +23,7 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.check_screen import CheckScreen
 from bevel_tui.ui.dashboard.cli_callbacks import Tools
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.finding_tree import Findings
+from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, Subject
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
@@ -31,6 +32,8 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
+from bevel_tui.views.run_panels import problem
+from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible
 from tests.ui.dashboard.recorded import POD, Played, argocd, checked, cluster_dead, healthy, image_gone
@@ -414,3 +417,27 @@ async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
         await settle(pilot)
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.subject == Subject("east", "StatefulSet", "supplychain-bes", "besu-node-validator-2")
+
+
+async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
+    played = Played(healthy())
+    async with dashboard(played) as (pilot, source):
+        for revision, (state, focused) in enumerate([(image_gone, "#finding-tree"), (healthy, "#nodes")], start=2):
+            played.queue.put_nowait(state())
+            await drawn(pilot, source, revision)
+            assert pilot.app.focused is pilot.app.screen.query_one(focused)
+
+
+async def test_all_tabs_stay_in_sight_after_a_resize() -> None:
+    async with dashboard(Played(checked())) as (pilot, _):
+        await pilot.resize_terminal(80, 24)
+        await settle(pilot)
+        assert "6 Nodes" in picture(pilot.app)
+
+
+def test_lost_organization_is_not_headed_by_a_release() -> None:
+    place = {"cluster": "east", "namespace": "a-net", "kind": "Release", "name": "ledger-policies"}
+    for verb, names_release in (("restore", False), ("deploy", True)):
+        finding = Finding(code="HELM-MISSING", cause="", remedy="", command=f"bevel-tui {verb}", **place)
+        for heading in (finding_label(finding), problem(finding, Canvas(80)), diagnosis.place(finding)):
+            assert ("ledger-policies" in str(heading)) == names_release

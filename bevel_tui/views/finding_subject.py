@@ -1,0 +1,16 @@
+"""What a finding is about, so that its heading is the same in every screen and in `diagnose`."""
+
+from __future__ import annotations
+
+from bevel_tui.records.findings import Finding
+from bevel_tui.views.own_preset import read_verb
+
+
+def is_lost_organization(finding: Finding) -> bool:
+    """Whether the finding's object is only the first release of an organization that needs its backup."""
+    return finding.code == "HELM-MISSING" and read_verb(finding.command) == "restore"
+
+
+def name_subject(finding: Finding) -> str:
+    """Such as ``Pod peer0-0``."""
+    return "Lost organization" if is_lost_organization(finding) else f"{finding.kind} {finding.name}"
