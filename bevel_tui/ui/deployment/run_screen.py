@@ -218,15 +218,15 @@ class DeployScreen(BaseScreen):
         view = self.session.view
         if view.finished is None or view.command != "deploy":
             return []
-        lines = self._list_addresses(canvas) if view.finished.exit_code == 0 else []
+        addresses = self._list_addresses(canvas) if view.finished.exit_code == 0 else []
         offers = [("r", "endpoints and checks")] if view.finished.outcome in ("ok", "unreachable") else []
         offers += [("i", "send a transaction")] if self.check_action("send", ()) else []
         offers += [("w", "dashboard")] if self.check_action("watch", ()) else []
         offers += [("b", "break something")] if self.check_action("practise", ()) else []
         offers += [("Esc", "edit")] if self._from_wizard else []
-        if offers:
-            lines += run_panels.list_keys(canvas, "Next:", offers)
-        return lines
+        keys = run_panels.list_keys(canvas, "Next:", offers) if offers else []
+        # in a low terminal, the addresses must not push the keys out of sight
+        return [*keys, *addresses] if self.has_class("-low") else [*addresses, *keys]
 
     def _list_addresses(self, canvas: Canvas) -> list[Line]:
         """One address of each organization, and a call of the first one. A low terminal has the call behind the key r."""
@@ -235,10 +235,13 @@ class DeployScreen(BaseScreen):
         if not shown:
             return []
         width = max(len(endpoint.organization) for endpoint in shown)
-        addresses = [canvas.fit((f"{e.organization:<{width}}  ", "dim"), e.url) for e in shown]
+        lines: list[Line] = [
+            (),
+            (("Addresses", "bold"),),
+            *(canvas.fit((f"  {e.organization:<{width}}  ", "dim"), e.url) for e in shown),
+        ]
         if self.has_class("-low"):
-            return addresses if len(addresses) <= 2 else []  # more would push the keys out of sight
-        lines: list[Line] = [(), (("Addresses", "bold"),), *(canvas.fit("  ", *address) for address in addresses)]
+            return lines[1:]
         if example := self._write_example_call():
             lines += [
                 (),
