@@ -77,7 +77,7 @@ def _check_users(past: Past, facts: Channels, wanted: Network) -> Iterator[Effec
             fate = "gets new keys with other attributes" if user in users else "loses access"
             sentence = f"user {user} of {name} {fate}: its present certificates are revoked"
             yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
-        if changed and not past.is_closed(organization):
+        if changed and "closed" not in (organization.exposure, past.joined.get(name, organization).exposure):
             sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
             yield make_effect("revocation-incomplete", name, sentence, "warning")
         if changed and (missed := sorted(channel for channel in unmanaged if name in facts.list_members(channel))):
