@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from bevel_tui.records import address_names
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.workloads.active_faults import Trouble
@@ -16,6 +17,8 @@ from bevel_tui.sandbox.workloads.work_queue import Key, Queue
 LB_SECONDS = 1.5
 #: seconds between retries after the provider refused an address
 RETRY_SECONDS = 10.0
+#: the zone with the host names of load balancers, which contain their addresses
+BALANCER_ZONE = "elb.example.net"
 Troubled = Callable[[MutableObject], Trouble | None]
 
 
@@ -173,6 +176,7 @@ class LoadBalancers:
     """A cloud's load balancer controller. Every Service of that type gets ``127.101.<cluster>.<n>`` after a delay.
 
     These are loopback addresses, so that no traffic can leave the machine. The dial map leads to their listeners.
+    If the nodes have the label of EKS, the Service only shows a host name.
     """
 
     def __init__(self, view: View, hands: Hands, clock: Clock, number: int, *, trouble: Troubled | None = None) -> None:
@@ -209,6 +213,8 @@ class LoadBalancers:
             return
         address = self._choose_free_address()
         ingress = {"ip": address, "ipMode": "VIP"}
+        if any("eks.amazonaws.com/nodegroup" in get_labels(node) for node in self.view.all("Node")):
+            ingress = {"hostname": address_names.make_domain(address, BALANCER_ZONE)}
         await self.hands.patch(
             "Service", *key, {"status": {"loadBalancer": {"ingress": [ingress]}}}, subresource="status"
         )
@@ -226,4 +232,5 @@ class LoadBalancers:
 def balancer_addresses(service: Object) -> list[str]:
     """The addresses of a Service's load balancer."""
     ingress = (get_status(service).get("loadBalancer") or {}).get("ingress") or ()
-    return [str(i.get("ip") or i.get("hostname")) for i in ingress]
+    entries = [str(i.get("ip") or i.get("hostname")) for i in ingress]
+    return [address_names.read_address(entry, BALANCER_ZONE) or entry for entry in entries]

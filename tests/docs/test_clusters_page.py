@@ -1,0 +1,86 @@
+"""The commands of docs/clusters.md for clouds, with simulated clusters that have each provider's nodes and load balancers."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from collections.abc import AsyncIterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.kube.client import KubeClient, ref_of
+from bevel_tui.kube.readiness import balancer_addresses
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
+from tests.docs.pages import ROOT, commands
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+PRESET = "besu-two-clusters"
+REFUSED = BevelError(Code.NOT_ADMITTED, "").exit_code
+AUTO, OWN_DOMAIN = (command.text for command in commands(ROOT / "docs" / "clusters.md") if "MY-EAST" in command.text)
+#: a label of the provider's nodes, and what such a node offers to pods
+EKS = ("eks.amazonaws.com/nodegroup", "1930m", "6900Mi")
+AKS = ("kubernetes.azure.com/cluster", "1900m", "4900Mi")
+GKE = ("cloud.google.com/gke-nodepool", "940m", "2867Mi")
+DOKS = ("doks.digitalocean.com/node-pool", "900m", "1500Mi")
+
+
+@dataclass
+class Cloud:
+    clients: tuple[KubeClient, ...]
+    kubeconfig: Path
+    bevel: Run
+
+    async def shape_nodes(self, label: str, cpu: str, memory: str) -> None:
+        for client in self.clients:
+            for node in await client.list("v1", "Node"):
+                await client.patch(ref_of(node), {"metadata": {"labels": {label: "default"}}})
+                status = {"allocatable": {"cpu": cpu, "memory": memory}}
+                await client.patch(ref_of(node), {"status": status}, subresource="status")
+
+    async def run(self, command: str, exit_code: int) -> str:
+        arguments = shlex.split(command.replace("YOUR-DOMAIN", "trade.internal"))[1:]
+        done = await asyncio.to_thread(self.bevel, *arguments, "--yes", KUBECONFIG=str(self.kubeconfig))
+        assert done.returncode == exit_code, done.stdout + done.stderr
+        return " ".join((done.stdout + done.stderr).split())
+
+    async def list_balancers(self) -> list[tuple[str, ...]]:
+        services = [service for client in self.clients for service in await client.list("v1", "Service")]
+        return [balancer_addresses(service) for service in services if service["spec"]["type"] == "LoadBalancer"]
+
+
+@pytest.fixture
+async def cloud(tmp_path: Path, bevel: Run) -> AsyncIterator[Cloud]:  # noqa: F811
+    async with (
+        serve([ClusterSpec("MY-EAST"), ClusterSpec("MY-WEST")], speed=25, state_dir=tmp_path / "cloud") as running,
+        await KubeClient.connect("MY-EAST", str(running.kubeconfig)) as east,
+        await KubeClient.connect("MY-WEST", str(running.kubeconfig)) as west,
+    ):
+        yield Cloud((east, west), running.kubeconfig, bevel)
+
+
+async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud) -> None:
+    await cloud.shape_nodes(*EKS)
+    assert "--domain west=west.YOUR-DOMAIN" in await cloud.run(AUTO, REFUSED)
+    assert await cloud.list_balancers() == []
+    await cloud.run(OWN_DOMAIN, 0)
+    assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
+
+
+async def test_aks_takes_the_command_as_it_stands(cloud: Cloud) -> None:
+    await cloud.shape_nodes(*AKS)
+    await cloud.run(AUTO, 0)
+
+
+@pytest.mark.parametrize("nodes", [GKE, DOKS], ids=["gke", "doks"])
+async def test_small_default_nodes_need_the_small_size(cloud: Cloud, nodes: tuple[str, ...], tmp_path: Path) -> None:
+    await cloud.shape_nodes(*nodes)
+    assert "pods.size: small" in await cloud.run(AUTO, REFUSED)
+    assert await cloud.list_balancers() == []
+    copy = tmp_path / "network.yaml"
+    copy.write_text((ROOT / "presets" / f"{PRESET}.yaml").read_text() + "pods: {size: small}\n")
+    await cloud.run(AUTO.replace(PRESET, shlex.quote(str(copy))), 0)
