@@ -15,6 +15,12 @@ REGISTRY_FOLDER = "/etc/containerd/certs.d"
 #: ports of the p2p range that are published for nodes that are added later; docker runs a process for each
 _SPARE_PORTS = 41
 
+#: One node needs no leader. With an election, both programs exit on a busy machine, and wait for their own lease after a restart.
+_NO_ELECTION = """\
+kind: ClusterConfiguration
+controllerManager: {extraArgs: {leader-elect: "false"}}
+scheduler: {extraArgs: {leader-elect: "false"}}
+"""
 _CLUSTER_ZONE = """\
 .:53 {
     errors
@@ -62,6 +68,7 @@ def build_kind_config(cluster: LocalCluster) -> dict[str, Any]:
         # with the host's search domains, pods would ask the host's resolver before they find a name of the ledger
         "networking": {"apiServerAddress": LOOPBACK, "apiServerPort": cluster.ports[API_PORT], "dnsSearch": []},
         "nodes": [{"role": "control-plane", "extraPortMappings": mappings}],
+        "kubeadmConfigPatches": [_NO_ELECTION],
         "containerdConfigPatches": [
             f'[plugins."io.containerd.grpc.v1.cri".registry]\nconfig_path = "{REGISTRY_FOLDER}"'
         ],

@@ -45,9 +45,9 @@ async def start_clusters(network: Network, report: Report) -> None:
     local = local_networks.read_local_network(network.name)
     engine = await find_engine(local.engine if local else None)
     plan = build(network)
-    if local is None or any(cluster.name not in local.clusters for cluster in network.clusters):
-        memory = sum(needs.memory for needs in footprint(plan).values())
-        require_room(engine, len(network.clusters), memory, read_inotify_limits(engine))
+    # also for existing clusters: a restart of the machine resets the limits, and a preset can grow
+    memory = sum(needs.memory for needs in footprint(plan).values())
+    require_room(engine, len(network.clusters), memory, read_inotify_limits(engine))
     local = _add_clusters(local, engine, network, plan)
     with _lock(local):
         local_networks.save(local)
@@ -60,6 +60,10 @@ async def start_clusters(network: Network, report: Report) -> None:
         started = await _start_nodes(engine, local, complete, report)
         registry_address = await _start_registry(engine, local, exists=local.registry_container in existing)
         missing = [cluster.name for cluster in network.clusters if cluster.name not in complete]
+        if lost := [name for name in missing if local.clusters[name].address]:
+            report(
+                f"warning: {engine.name} no longer has {_name_clusters(lost)}. A new cluster has no keys and no ledger."
+            )
         if missing:
             report(
                 f"Creating {_name_clusters(missing)} with kind and {engine.name}. The first time, kind pulls a large image."

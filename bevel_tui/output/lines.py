@@ -110,7 +110,8 @@ class Lines(Renderer):
             running = [step for step in self.view.steps.values() if step.state == "running"]
             waits = "; ".join(f"{self.view.name(s)}: {few(s.waiting_for) or 'in progress'}" for s in running[:3])
             more = f"; and {len(running) - 3} more" if len(running) > 3 else ""
-            self._line(now, "", ("still", ""), f"{plural(len(running), 'step')} running: {waits}{more}")
+            text = f"{plural(len(running), 'step')} running: {waits}{more}" if running else "in progress"
+            self._line(now, "", ("still", ""), text)
 
     # ------------------------------------------------------------ layout
 

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any
 
+from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.state.recorded_state import list_stopped_presets
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.rules.not_yet_created import at_work, is_stopped
@@ -510,9 +511,14 @@ async def complete_snapshot(watching: Watching) -> Snapshot:
 def nothing_found(watching: Watching) -> BevelError:
     """Return the error for a kubeconfig without networks, with a line for each context."""
     lines = tuple(f"{feed.context}: {feed.access.message or feed.silent}" for feed in watching.feeds.values())
-    if all(feed.access.state != "ok" for feed in watching.feeds.values()):
+    silent = [feed.context for feed in watching.feeds.values() if feed.access.state != "ok"]
+    start_remedy = next((local.start_remedy for local in map(find_by_context, silent) if local), None)
+    if len(silent) == len(watching.feeds):
         return BevelError(
-            Code.CLUSTER_UNREACHABLE, "None of the clusters in the kubeconfig can be used.", details=lines
+            Code.CLUSTER_UNREACHABLE,
+            "None of the clusters in the kubeconfig can be used.",
+            details=lines,
+            remedy=start_remedy,
         )
     newer = [facts.name for facts in watching.now().networks if not facts.platform]
     if newer:
@@ -524,7 +530,8 @@ def nothing_found(watching: Watching) -> BevelError:
     return BevelError(
         Code.USAGE,
         f"No network was found in any kubeconfig context{_describe_namespaces(watching.wanted.namespaces)}.",
-        remedy="Specify a preset (--preset) or contexts (--context). Only networks deployed with bevel-tui are found automatically. "
+        remedy=start_remedy
+        or "Specify a preset (--preset) or contexts (--context). Only networks deployed with bevel-tui are found automatically. "
         "For a network deployed with Bevel's playbooks, Flux or Helm, run: bevel-tui adopt -o my-network.yaml",
         details=lines,
     )

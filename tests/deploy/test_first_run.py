@@ -50,6 +50,7 @@ async def test_several_small_nodes_refuse_the_production_size(cluster):
     assert await client.list("v1", "PersistentVolumeClaim") == []
     assert await examine(options, BESU, ("pods.size", "small")) == []
     assert await examine(options, BESU, ("clusters.0.pods.size", "small")) == [("warning", "PVC-FULL")]
+    assert await examine(options, BESU, ("clusters.0.pods.size", "small"), ("clusters.0.provider", "kind")) == []
     assert await examine(options, BESU, ("pods.size", "production")) == [("warning", "POD-SCHED-MEM")]
     await change_nodes(client, {"karpenter.sh/nodepool": "a"}, SMALL_NODE)
     assert await examine(options, BESU) == [("warning", "POD-SCHED-MEM")]

@@ -163,6 +163,19 @@ async def test_a_second_attempt_replaces_only_the_failed_cluster(machine: Machin
     assert len(set(local.domains.values())) == 2
 
 
+async def test_later_starts_tell_of_lost_memory_and_pruned_containers(machine: Machine) -> None:
+    local = await start()
+    with machine.edit() as state:
+        del state["containers"][local.clusters["west"].node]
+    reports: list[str] = []
+    await start_clusters(use_local_clusters(api.load(NAME)), reports.append)
+    assert "docker no longer has cluster west." in reports[0]
+    with machine.edit() as state:
+        state["info"]["docker"]["MemTotal"] = 2 << 30
+    with pytest.raises(BevelError, match="no room"):
+        await start()
+
+
 async def test_the_purge_of_stopped_clusters_leaves_only_the_users_own(machine: Machine, bevel: Run) -> None:  # noqa: F811
     before = machine.read()
     preset = machine.folder / "trade.yaml"
@@ -173,8 +186,10 @@ async def test_the_purge_of_stopped_clusters_leaves_only_the_users_own(machine: 
         path.read_text().replace(before["kubeconfig"]["clusters"][0]["cluster"]["server"], "https://127.0.0.1:1")
     )
 
-    stopped = await asyncio.to_thread(bevel, "check", "trade")
-    assert (stopped.returncode, "bevel-tui deploy trade --local" in stopped.stdout + stopped.stderr) == (3, True)
+    for command in ("check trade", "status", "diagnose trade"):
+        stopped = await asyncio.to_thread(bevel, *command.split())
+        assert "bevel-tui deploy trade --local" in stopped.stdout + stopped.stderr, command
+        assert stopped.returncode == 3, command
     # what describes the file is not about the local clusters
     plan = await asyncio.to_thread(bevel, "plan", str(preset), "-o", "json")
     assert (json.loads(plan.stdout)["id"], plan.stderr) == (api.plan(api.load(str(preset))).id, "")

@@ -135,6 +135,14 @@ def test_silence_is_broken_once_a_minute():
     assert out.getvalue().removeprefix(before) == "00:01:01        still     1 step running: a: in progress\n"
 
 
+def test_silence_before_the_first_step_counts_no_steps():
+    out = io.StringIO()
+    view = Lines(out, zone=UTC)
+    view.handle(RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",)))
+    view.tick(61)
+    assert out.getvalue().endswith("still     in progress\n")
+
+
 def test_records_are_said_once_and_answers_when_they_change():
     record = DnsRecord(name="*.e.test", type="A", value="192.0.2.1")
 

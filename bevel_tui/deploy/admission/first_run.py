@@ -112,6 +112,8 @@ def _list_places(network: Network, cluster: Cluster) -> list[PodSettings]:
 
 def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence[Object]) -> Iterator[Problem]:
     """A cluster gets the small size for a lack of cores, which says nothing about its disks."""
+    if cluster.provider == "kind":  # its volumes are folders without a limit
+        return
     if cluster.pods.size != "small" or any(place.volume for place in _list_places(network, cluster)):
         return
     if sizes := [get_size(claim) for workload in workloads for claim in list_claims(workload)]:

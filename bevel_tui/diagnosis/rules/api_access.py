@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import Pending, make_finding
+from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -69,6 +70,12 @@ def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterato
     problem = _STATES.get(cluster.access.state)
     if problem is not None:
         code, cause, remedy = problem
+        command = "kubectl config get-contexts" if code == "CTX-MISSING" else "kubectl --context CONTEXT version"
+        if code == "API-DOWN" and (kubeconfig := find_local_kubeconfig(cluster.context)):
+            remedy, command = (
+                "Start the clusters on this machine.",
+                f"bevel-tui deploy {kubeconfig.parent.name} --local",
+            )
         yield make_finding(
             code,
             cluster,
@@ -76,7 +83,7 @@ def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterato
             cluster.cluster,
             cause.format(name=cluster.cluster),
             remedy.format(name=cluster.cluster),
-            command="kubectl config get-contexts" if code == "CTX-MISSING" else "kubectl --context CONTEXT version",
+            command=command,
             evidence=(cluster.access.message, f"server {cluster.access.server}" if cluster.access.server else ""),
         )
 
