@@ -11,7 +11,7 @@ import shutil
 import socket
 import zlib
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 import yaml
 
@@ -80,7 +80,7 @@ async def start_clusters(network: Network, report: Report) -> None:
 
 
 async def delete_clusters(local: LocalNetwork) -> None:
-    """Delete the clusters with all their data, the registry, and the files. Raises BevelError(LOCAL)."""
+    """Delete the clusters with all their data, the registry with the images built for it, and the files. Raises BevelError(LOCAL)."""
     engine = await find_engine(local.engine)
     with _lock(local):
         await gather_all(_delete_cluster(engine, local, cluster) for cluster in local.clusters.values())
@@ -88,6 +88,10 @@ async def delete_clusters(local: LocalNetwork) -> None:
             await engine.run("rm", "--force", "--volumes", local.registry_container)
         if await engine.has_network(local.container_network):
             await engine.run("network", "rm", local.container_network)
+        for image in (await engine.run("images", "--format", "{{.Repository}}:{{.Tag}}")).split():
+            if image.startswith(f"{local.registry}/"):
+                with suppress(BevelError):  # a container of the user may run it
+                    await engine.run("rmi", image)
         shutil.rmtree(local_networks.locate_folder(local.name))
 
 

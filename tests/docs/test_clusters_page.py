@@ -71,11 +71,13 @@ async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud) -> 
     assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
 
 
+@pytest.mark.repeated
 async def test_aks_takes_the_command_as_it_stands(cloud: Cloud) -> None:
     await cloud.shape_nodes(*AKS)
     await cloud.run(AUTO, 0)
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("nodes", [GKE, DOKS], ids=["gke", "doks"])
 async def test_small_default_nodes_need_the_small_size(cloud: Cloud, nodes: tuple[str, ...], tmp_path: Path) -> None:
     await cloud.shape_nodes(*nodes)

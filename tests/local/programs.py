@@ -83,8 +83,8 @@ def run_engine(machine, verb, name):
         return json.dumps(machine["info"][PROGRAM])
     if verb == "network":
         return run_network(machine, sys.argv[2], name)
-    if verb == "ps":
-        return "\n".join(containers)
+    if verb in ("ps", "images"):
+        return "\n".join(containers if verb == "ps" else machine["images"])
     if verb == "container":
         network, address = containers[name]["network"], containers[name]["address"]
         state = {"Running": bool(address), "StartedAt": "2026-01-01T00:00:00.123456789Z"}
@@ -99,6 +99,8 @@ def run_engine(machine, verb, name):
         containers[name]["address"] = ""
     elif verb == "rm":
         del containers[name]
+    elif verb == "rmi":
+        machine["images"].remove(name)
     elif verb == "exec":
         containers[sys.argv[2]]["registry"] = sys.argv[-2:]
     return ""

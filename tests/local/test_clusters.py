@@ -78,6 +78,7 @@ async def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncItera
         own = {f"{NAME}-east-control-plane": {"network": "kind", "fixed": "", "address": "172.30.0.2"}}
         kubeconfig = yaml.safe_load((tmp_path / "server").read_text())
         state = {"info": INFO, "networks": {"kind": False}, "containers": own, "kubeconfig": kubeconfig}
+        state["images"] = ["127.0.0.1:5001/assets:1"]
         (tmp_path / "machine.json").write_text(json.dumps(state))
         yield Machine(tmp_path)
 
@@ -181,6 +182,8 @@ async def test_the_purge_of_stopped_clusters_leaves_only_the_users_own(machine: 
     preset = machine.folder / "trade.yaml"
     preset.write_text(Path("presets", f"{NAME}.yaml").read_text().replace(f"name: {NAME}", "name: trade"))
     await start_clusters(use_local_clusters(api.load(str(preset))), lambda _: None)
+    with machine.edit() as state:
+        state["images"].append(f"{read_local_network('trade').registry}/assets:1")
     path = locate_kubeconfig("trade")
     path.write_text(
         path.read_text().replace(before["kubeconfig"]["clusters"][0]["cluster"]["server"], "https://127.0.0.1:1")

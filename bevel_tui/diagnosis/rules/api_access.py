@@ -70,12 +70,8 @@ def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterato
     problem = _STATES.get(cluster.access.state)
     if problem is not None:
         code, cause, remedy = problem
-        command = "kubectl config get-contexts" if code == "CTX-MISSING" else "kubectl --context CONTEXT version"
         if code == "API-DOWN" and (kubeconfig := find_local_kubeconfig(cluster.context)):
-            remedy, command = (
-                "Start the clusters on this machine.",
-                f"bevel-tui deploy {kubeconfig.parent.name} --local",
-            )
+            remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
         yield make_finding(
             code,
             cluster,
@@ -83,7 +79,7 @@ def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterato
             cluster.cluster,
             cause.format(name=cluster.cluster),
             remedy.format(name=cluster.cluster),
-            command=command,
+            command="kubectl config get-contexts" if code == "CTX-MISSING" else "kubectl --context CONTEXT version",
             evidence=(cluster.access.message, f"server {cluster.access.server}" if cluster.access.server else ""),
         )
 
