@@ -27,7 +27,6 @@ from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.sandbox.simulated_platforms import join_services, load_catalogue, load_programs, load_services
 from bevel_tui.sandbox.workloads import commands
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
-from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from bevel_tui.sandbox.workloads.shared_state import Follower, Site, World
 from bevel_tui.sandbox.workloads.simulator import Simulator
 
@@ -115,7 +114,6 @@ class Conductor:
         Returns when nodes and descriptions exist. Raises ApiError and OSError.
         """
         await self.world.names.start()
-        self.world.names.add_address_zone(BALANCER_ZONE)
         for domain in domains:
             if address_names.is_placeholder(domain):
                 self.world.names.add_address_zone(domain.partition(".")[2])

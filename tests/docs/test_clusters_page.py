@@ -14,6 +14,7 @@ from bevel_tui.kube.client import KubeClient, ref_of
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 from tests.docs.pages import ROOT, commands
 
@@ -60,6 +61,7 @@ async def cloud(tmp_path: Path, bevel: Run) -> AsyncIterator[Cloud]:  # noqa: F8
         await KubeClient.connect("MY-EAST", str(running.kubeconfig)) as east,
         await KubeClient.connect("MY-WEST", str(running.kubeconfig)) as west,
     ):
+        running.conductor.world.names.add_address_zone(BALANCER_ZONE)
         yield Cloud((east, west), running.kubeconfig, bevel)
 
 

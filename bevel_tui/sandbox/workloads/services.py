@@ -17,7 +17,7 @@ from bevel_tui.sandbox.workloads.work_queue import Key, Queue
 LB_SECONDS = 1.5
 #: seconds between retries after the provider refused an address
 RETRY_SECONDS = 10.0
-#: the zone with the host names of load balancers, which contain their addresses
+#: the zone with the host names of load balancers, which contain their addresses; the test that labels the nodes adds it
 BALANCER_ZONE = "elb.example.net"
 Troubled = Callable[[MutableObject], Trouble | None]
 
