@@ -1,6 +1,6 @@
 """A Gateway of the Gateway API that the cluster already has. bevel-tui attaches routes to it, and never changes it.
 
-A route names its listener by port, so that a plan needs no knowledge of the cluster. `listeners` compares the two.
+A route names its listener by port, so that a plan needs no knowledge of the cluster.
 """
 
 from __future__ import annotations
@@ -9,11 +9,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.gateways.common import About, closing_steps, exposed_endpoints
-from bevel_tui.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP, GATEWAYS
+from bevel_tui.records.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed, choose_kind
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import AddressStep, Endpoint, ObjectRef, ReleaseStep, Step
@@ -55,11 +55,6 @@ def name_gateway(cluster: Cluster) -> str:
     """See `RouteWriter`. The preset need not name the Gateway of another operator's cluster."""
     existing = cluster.existing_gateway
     return f"{existing.namespace}/{existing.name}" if existing else "default/gateway"
-
-
-def choose_kind(need: RouteNeed) -> str:
-    """The kind of route that carries a protocol."""
-    return {"tls": "TLSRoute", "tcp": "TCPRoute"}.get(need.protocol, "HTTPRoute")
 
 
 def build_route(need: RouteNeed, gateway: str) -> list[Object]:

@@ -36,7 +36,6 @@ from bevel_tui.gateways.manifest_builders import (
     load_balancer,
     rule,
 )
-from bevel_tui.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import (
     cluster_role_binding,
@@ -49,6 +48,7 @@ from bevel_tui.platforms.common.manifest_builders import (
     service_account,
 )
 from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.records.gateways.routes import HAPROXY_PREFIX
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container

@@ -10,8 +10,8 @@ from importlib import import_module
 from typing import Protocol, cast
 
 from bevel_tui.gateways.common import About
-from bevel_tui.gateways.route_needs import RouteNeed
 from bevel_tui.network.model import Cluster, Network
+from bevel_tui.records.gateways.route_needs import RouteNeed
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step

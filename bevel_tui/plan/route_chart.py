@@ -13,13 +13,13 @@ from typing import Any
 
 from bevel_tui.gateways.common import exposed_endpoints, without_dns_names
 from bevel_tui.gateways.registry import load_route_writer
-from bevel_tui.gateways.route_needs import RouteNeed
 from bevel_tui.plan import policy_chart
 from bevel_tui.plan.pod_settings import is_enabled
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES, is_chart_route
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, namespace_id, release_id
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.gateways.route_needs import RouteNeed
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import describe_pods

@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.sandbox.faults.partition import set_firewall
-from bevel_tui.sandbox.gateway.provision import create_gateways
+from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start
 
 

@@ -23,16 +23,16 @@ class About(NamedTuple):
 
 _DESCRIPTIONS = {
     "haproxy": (
-        "Routes by host name and by port, and passes TLS through.",
+        "Recommended. Networks can share it.",
         "80, 443, and the nodes' P2P ports, if any",
     ),
     "ambassador": (
-        "Routes by host name and by port. Presets call it ambassador.",
+        "Presets call it ambassador.",
         "80 or 443, and one P2P port for each node",
     ),
     "gateway-api": ("Adds routes to a Gateway of Traefik, Envoy Gateway, Istio or Cilium.", "those of its listeners"),
     "istio": ("A service mesh.", ""),
-    "none": ("For single-cluster networks without external access. No DNS records are needed.", "none"),
+    "none": ("One cluster; no outside access, no DNS.", "none"),
 }
 GATEWAYS: Mapping[str, About] = {name: About(each.title, *_DESCRIPTIONS[name]) for name, each in facts.GATEWAYS.items()}
 

@@ -53,7 +53,7 @@ COMMANDS = (["--yes"], ["plan"], ["destroy", "--yes"])
             COMMANDS,
         ),
         (PRESET.replace("validators: 4", "validators: many"), ["preset-invalid", "line 9"], COMMANDS[1:2]),
-        (PRESET.replace("type: none", "type: haproxy"), ["preset-invalid", "line 5"], COMMANDS[2:]),
+        (PRESET.replace("type: none", "type: istio"), ["preset-invalid", "line 5"], COMMANDS[2:]),
         (PRESET.replace("cluster: east, besu", "cluster: west, besu"), ["preset-invalid", "west"], COMMANDS[:1]),
         ("\x00\xff", ["preset-"], COMMANDS[1:2]),
     ],

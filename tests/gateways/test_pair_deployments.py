@@ -13,7 +13,7 @@ from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.events import Notice, StepFinished
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.gateway.provision import create_gateways
+from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.gateways.pairs import SITES, make_pair
 

@@ -6,7 +6,6 @@ import pytest
 
 from bevel_tui.clusters.state.shared_gateways import merge_ports_and_names
 from bevel_tui.diagnosis.rules.services_and_gateways import report_refused_routes
-from bevel_tui.gateways.listeners import list_missing_listeners, list_refused_listeners
 from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
@@ -18,6 +17,7 @@ from bevel_tui.platforms.ethereum.exposure import find_exposures
 from bevel_tui.reachability.routes.broken_routes import Judge
 from bevel_tui.reachability.routes.objects import Edge
 from bevel_tui.records.gateways.facts import GATEWAYS, ROUTE_KINDS
+from bevel_tui.records.gateways.listeners import list_missing_listeners, list_refused_listeners
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ReleaseStep
 from tests.gateways.pairs import make_pair

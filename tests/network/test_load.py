@@ -246,14 +246,14 @@ def test_rules_are_silent_about_what_was_refused_already() -> None:
 
 
 def test_invalid_organization_name_does_not_hide_other_problems() -> None:
-    lines = details(change(BESU, ("gateway.type", "haproxy"), ("organizations.1.name", "Carrier_Org")))
+    lines = details(change(BESU, ("gateway.type", "istio"), ("organizations.1.name", "Carrier_Org")))
     assert [line.split(" ")[0] for line in lines] == ["gateway.type", "organizations[1].name"]
 
 
 def test_later_rules_do_not_refuse_a_stored_preset() -> None:
-    stored = yaml.safe_dump(change(BESU, ("gateway.type", "haproxy")))
+    stored = yaml.safe_dump(change(BESU, ("gateway.type", "istio")))
     refused(stored)
-    assert parse_stored(stored, source="founding.yaml").gateway.type == "haproxy"
+    assert parse_stored(stored, source="founding.yaml").gateway.type == "istio"
 
 
 def test_stored_preset_with_invalid_values_is_refused() -> None:

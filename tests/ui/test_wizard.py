@@ -134,7 +134,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
         app.screen.query_one("#field-clusters-1-domain").focus()
         await ready_now(pilot)
         await type_text(pilot, "west.acme.org")
-        shows(pilot, "Not possible here: HAProxy Ingress", "Ports to open in the firewall for east", "15010")
+        shows(pilot, "Install HAProxy Ingress", "Ports to open in the firewall for east", "15010")
         for section in ("organizations", "services", "review"):
             await press(pilot, "ctrl+n")
             assert here(pilot) == section

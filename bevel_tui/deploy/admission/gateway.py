@@ -8,12 +8,11 @@ from collections.abc import Sequence
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.gateways.gateway_api import choose_kind
-from bevel_tui.gateways.listeners import list_missing_listeners, list_refused_listeners
-from bevel_tui.gateways.route_needs import RouteNeed
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.records.gateways.facts import GATEWAY_API
+from bevel_tui.records.gateways.listeners import list_missing_listeners, list_refused_listeners
+from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
 from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
 from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.gateways.listeners import find_listener, is_admitted, list_certificates
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.listeners import find_listener, is_admitted, list_certificates
 from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
 from bevel_tui.sandbox.workloads.services import balancer_addresses

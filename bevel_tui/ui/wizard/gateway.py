@@ -11,7 +11,7 @@ from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.widgets.options import Entry, Options
+from bevel_tui.ui.widgets.options import Options
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.wizard import choices
@@ -64,13 +64,13 @@ class GatewayScreen(StepScreen):
             for edition in editions if GATEWAYS[name].is_installable else ():
                 sentence = "Needs a licence from its maker." if edition == "edge-stack" else about.sentence
                 offers[f"{name}:{edition}".rstrip(":")] = (f"Install {choices.name_gateway(name, edition)}", sentence)
-            option_id, title = f"{name}:{_EXISTING}", f"Use the {about.title} that is there"
+            option_id, title = f"{name}:{_EXISTING}", f"Use your {about.title}"
             if found := self._list_found(name):
                 offers = {option_id: (title, f"Found in {', '.join(found)}."), **offers}
             else:
-                offers[option_id] = (title, "None was found in your clusters. You name it.")
+                offers[option_id] = (title, "None was found. You name it.")
         return [
-            Option(Entry(Content.styled(title, "bold"), Content.styled(sentence, "$text-muted")), id=option_id)
+            Option(Content.assemble((f"{title:<31}", "bold"), (sentence, "$text-muted")), id=option_id)
             for option_id, (title, sentence) in offers.items()
         ]
 

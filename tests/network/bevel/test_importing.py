@@ -119,7 +119,7 @@ def test_unknown_keys_contradictions_and_comments_have_lines() -> None:
     [
         ("consensus: ibft", "consensus: ethash", 13, "qbft"),
         ("type: besu", "type: bezu", 2, "besu"),
-        ("proxy: ambassador", "proxy: haproxy", 6, "haproxy does not work with besu"),
+        ("proxy: ambassador", "proxy: istio", 6, "istio does not work with besu"),
         ("name: carrier\n", "name: Carrier_Org\n", 31, "lower-case"),
         ("transaction_manager: none", "transaction_manager: orion", 14, "tessera"),
         ("validator-1, p2p", "validator-1, status: existing, p2p", 27, "--as-new"),

@@ -81,7 +81,7 @@ def test_everything_wrong_is_named_at_once_with_its_line() -> None:
         network:
           type: bezu
           version: 25.8.0
-          env: {type: dev, proxy: haproxy}
+          env: {type: dev, proxy: istio}
           config: {consensus: ethash, chain_id: none}
           organizations:
             - organization:

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.gateways.gateway_api import choose_kind
-from bevel_tui.gateways.route_needs import RouteNeed
+from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
 from bevel_tui.records.gateways.routes import covers_host
 from bevel_tui.records.objects import MutableObject, Object, get_namespace, get_spec, get_status, matches_selector
 

@@ -42,3 +42,8 @@ class RouteNeed:
             paths=list(endpoint.paths),
             certificate=endpoint.trust[0].name if is_ended and endpoint.trust else "",
         )
+
+
+def choose_kind(need: RouteNeed) -> str:
+    """The kind of the Gateway API that carries a protocol."""
+    return {"tls": "TLSRoute", "tcp": "TCPRoute"}.get(need.protocol, "HTTPRoute")
