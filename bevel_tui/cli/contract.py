@@ -269,7 +269,12 @@ def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]
             confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
     with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
         deployed = contracts.add_contract(deployed, source) or deployed
-    if not given["yes"] and sys.stdin.isatty() and sys.stderr.isatty() and has_edits(wanted, deployed):
+    if (
+        not given["yes"]
+        and sys.stdin.isatty()
+        and sys.stderr.isatty()
+        and has_edits(wanted, deployed, suspects_folders=True)
+    ):
         question = (
             f"The preset has other changes, too. Deploy them to network {network.name} in {describe_contexts(network)}?"
         )

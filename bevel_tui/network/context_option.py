@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -58,10 +59,15 @@ def use_access_of(preset: Network, deployed: Network) -> Network:
     )
 
 
-def has_edits(preset: Network, deployed: Network) -> bool:
-    """Whether a preset has changes that are not deployed. What it omits stays as it is, and is no change."""
+def has_edits(preset: Network, deployed: Network, *, suspects_folders: bool = False) -> bool:
+    """Whether a preset has changes that are not deployed. What it omits stays as it is, and is no change.
+
+    Folders with code are not read. With `suspects_folders`, they count as changed.
+    """
     deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
+    if not suspects_folders and (sources := platform(wanted.platform.type).sources()):
+        wanted, deployed = sources.forget_versions(wanted), sources.forget_versions(deployed)
     return wanted.model_dump() != use_access_of(preset, deployed).model_dump()
 
 

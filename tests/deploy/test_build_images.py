@@ -14,6 +14,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.deploy import build_images
 from bevel_tui.network import load
+from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.save import dump
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.fabric.definitions import sources
@@ -281,3 +282,10 @@ async def test_an_image_that_exits_is_refused_with_its_log(tmp_path: Path, envir
     assert caught.value.details == ("no server",)
     assert (tmp_path / "calls").read_text().splitlines()[-1].startswith("docker rm --force")
     await build_images.try_image(build, "docker", {**environment, "FAILS": "docker run"})
+
+
+def test_the_recorded_version_of_a_folder_is_no_edit(tmp_path: Path) -> None:
+    preset = load.load(write_preset(tmp_path, {**GO, f"{COUCHDB}/indexes/size.json": INDEX}))
+    deployed = build_images.read_versions(preset)
+    assert not has_edits(preset, deployed)
+    assert has_edits(load.load(write_preset(tmp_path, GO, PRESET.replace("/team", "/other"))), deployed)

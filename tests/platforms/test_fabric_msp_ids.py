@@ -6,10 +6,12 @@ import json
 
 import pytest
 
+from bevel_tui import api
 from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections
 from bevel_tui.platforms.fabric.settings import Collection
 from bevel_tui.records.steps import ReleaseStep
@@ -46,3 +48,12 @@ def test_a_collection_named_after_an_id_needs_that_id():
     assert [Collection(**fields) for fields in parse_collections(text, ids)] == [collection]
     with pytest.raises(ValueError, match="msp_id: Org1MSP"):
         parse_collections(text)
+
+
+def test_each_chaincode_server_knows_its_peers_id():
+    steps = build(api.load("fabric-chaincode")).steps
+    servers = [step for step in steps if isinstance(step, ReleaseStep) and step.chart == "fabric-external-chaincode"]
+    assert len(servers) > 1
+    for step in servers:
+        variable = {"name": "CORE_PEER_LOCALMSPID", "value": f"{step.organization}MSP"}
+        assert json.dumps(variable) in json.dumps(manifests(step))

@@ -218,6 +218,10 @@ class Sources(Protocol):
         """The network with the versions that follow from the folders' content. Raises BevelError."""
         ...
 
+    def forget_versions(self, network: Network) -> Network:
+        """The network without what `read_versions` adds."""
+        ...
+
     def list_builds(self, network: Network) -> Sequence[ImageBuild]:
         """The images that this operator's pods need. Their tags are the versions in `network`."""
         ...

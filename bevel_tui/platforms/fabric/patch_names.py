@@ -30,6 +30,7 @@ SERVER_ID = "fabric-server-id"
 SERVER_READINESS = "fabric-server-readiness"
 CHANNEL_JOB = "fabric-channel-job"
 APPROVED_COLLECTIONS = "fabric-approved-collections"
+SERVER_MSP = "fabric-server-msp"
 MSP_IDS = "fabric-msp-ids"
 
 # those for closed organizations

@@ -28,6 +28,7 @@ TRIAL_VARIABLES = (
     "CHAINCODE_ID=trial:0",
     "CORE_CHAINCODE_ID_NAME=trial:0",
     "CHAINCODE_SERVER_ADDRESS=0.0.0.0:9999",
+    "CORE_PEER_LOCALMSPID=trialMSP",
     "CHAINCODE_TLS_DISABLED=true",
 )
 #: the files at the top of a folder that tell how to build it

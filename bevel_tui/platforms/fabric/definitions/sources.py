@@ -42,6 +42,14 @@ def read_versions(network: Network) -> Network:
     return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": versioned})})
 
 
+def forget_versions(network: Network) -> Network:
+    """The network without what `read_versions` adds."""
+    if not isinstance(network.platform, Fabric):
+        return network
+    plain = tuple(one.with_source_version("1", {}) if one.source else one for one in network.platform.chaincodes)
+    return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": plain})})
+
+
 def _read_version(chaincode: Chaincode) -> Chaincode:
     """The indexes are part of the package's id, so the record needs them for plans on machines without the folder."""
     files = read_source(chaincode)

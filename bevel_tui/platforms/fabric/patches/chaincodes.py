@@ -17,6 +17,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     LEDGER_SEQUENCE,
     NO_JOB_TOKEN,
     SERVER_ID,
+    SERVER_MSP,
     SERVER_READINESS,
     SOURCE_PACKAGE,
 )
@@ -211,6 +212,20 @@ def pass_server_id(tree: Tree) -> Tree:
         r"^( +)- name: CHAINCODE_ID\n(.*\n)",
         r"\g<0>\1- name: CORE_CHAINCODE_ID_NAME\n\2",
         what="the id of a chaincode server",
+    )
+
+
+@define_patch(SERVER_MSP, "fabric-external-chaincode")
+def pass_peer_msp(tree: Tree) -> Tree:
+    """Pass the MSP id of the server's peers, as a peer does to a chaincode that it starts. ``shim.GetMSPID`` reads it.
+
+    [fabric-external-chaincode/templates/deployment.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)- name: CHAINCODE_SERVER_ADDRESS\n",
+        r"\1- name: CORE_PEER_LOCALMSPID\n\1  value: {{ quote $.Values.chaincode.localMspId }}\n\g<0>",
+        what="the address of a chaincode server",
     )
 
 

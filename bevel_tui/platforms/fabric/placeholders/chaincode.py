@@ -19,6 +19,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     LEDGER_SEQUENCE,
     NO_JOB_TOKEN,
     SERVER_ID,
+    SERVER_MSP,
     SERVER_READINESS,
 )
 from bevel_tui.platforms.fabric.patched_scripts import SERVER_PROBE, read_approval_check, read_sequence_lines
@@ -197,6 +198,8 @@ def server(chart: Chart) -> list[MutableObject]:
             }
         ),
     )
+    if SERVER_MSP in chart.step.patches:
+        container["env"].insert(1, {"name": "CORE_PEER_LOCALMSPID", "value": chart.text("chaincode.localMspId")})
     if SERVER_ID in chart.step.patches:
         container["env"].insert(1, {"name": "CORE_CHAINCODE_ID_NAME", "value": chart.text("chaincode.ccid")})
     if SERVER_READINESS in chart.step.patches:

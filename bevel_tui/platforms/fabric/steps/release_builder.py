@@ -21,7 +21,7 @@ from bevel_tui.platforms.fabric.names import (
     list_stated_ids,
     releases_by_role,
 )
-from bevel_tui.platforms.fabric.patch_names import METRICS
+from bevel_tui.platforms.fabric.patch_names import METRICS, SERVER_MSP
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.placeholders import manifests
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS, VERSION
@@ -29,6 +29,7 @@ from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
 from bevel_tui.platforms.fabric.steps.corrections import correct_release
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.patches import select_patches
@@ -44,6 +45,16 @@ ACCOUNT = "vault-auth"
 def msp_id(organization: Organization) -> str:
     """The organization's MSP id."""
     return fabric_roles(organization).msp_id or find_msp_id({}, organization.name)
+
+
+def _pass_msp_id(step: ReleaseStep, organization: Organization) -> ReleaseStep:
+    """Give a chaincode server its organization's id, as a correction."""
+    if step.chart != "fabric-external-chaincode":
+        return step
+    reason = "A chaincode cannot read its peer's MSP id, which code for private data often needs."
+    values = {**step.values, "chaincode": {**step.values["chaincode"], "localMspId": msp_id(organization)}}
+    corrected = replace(step, values=values, patches=(*step.patches, SERVER_MSP))
+    return mark_correction(Correction("chaincode-peer-msp", reason), step, corrected)
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,7 +221,9 @@ class View:
         if "expects" not in more:
             step = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
         step = adapt_containers(self.network, step)
-        return step if organization.state == "existing" else correct_release(self.network, step)
+        if organization.state == "existing":
+            return step
+        return _pass_msp_id(correct_release(self.network, step), organization)
 
     def read_variables(self, release: NamedRelease) -> Mapping[str, str | SecretRef]:
         """The `env` of a chaincode, if the release is its server."""
