@@ -128,6 +128,8 @@ PATCHED = {
     "fabric-ingress-class": "global.ingressClass",
     "fabric-chaincode-material": "global.material",
     "fabric-chaincode-package": "global.package",
+    "fabric-server-msp": "chaincode.localMspId",
+    "fabric-msp-ids": "mspIds.",
 }
 #: the same in every release of a platform, read or not
 COMMON = {"global.cluster.provider", "global.cluster.cloudNativeServices", "global.vault.type"}
