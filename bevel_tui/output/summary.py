@@ -160,7 +160,10 @@ def _print_failures(paper: Paper, view: RunView, finished: RunFinished) -> None:
         for fact in facts:
             paper.line(f"          - {fact}")
         if finished.remedy:
-            paper.line(f"  remedy: {finished.remedy}")
+            first_line, *further_lines = finished.remedy.splitlines()
+            paper.line(f"  remedy: {first_line}")
+            for line in further_lines:
+                paper.line(f"          {line.strip()}")
     still = [step for step in view.steps.values() if step.state in ("skipped", "cancelled")]
     if still and finished.exit_code != 0:
         paper.line("")

@@ -8,8 +8,11 @@ import shlex
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.state.other_networks import find_other_networks
 from bevel_tui.kube.client import KubeClient
+from bevel_tui.plan.build import build
 from bevel_tui.records.events import Notice, StepFinished
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.steps import ObjectRef
@@ -57,7 +60,9 @@ async def test_besu_moves_through_all_gateways_without_a_restart(clusters):
     pods = await clusters.list_node_pods()
     for gateway, service in (("haproxy", "haproxy-ingress"), ("gateway-api", "public")):
         network = make_pair("besu", gateway, *settings)
-        await create_gateways(network, clusters.kubeconfig)
+        if gateway == "gateway-api":
+            assert (await clusters.run(api.deploy, network, exit_code=1))[-1].code == "not-admitted"
+            await create_gateways(network, clusters.kubeconfig)
         events = await clusters.run(api.deploy, network)
         assert [each.code for each in events if isinstance(each, Notice) and each.is_effect] == ["gateway-moves"]
         order = [
@@ -83,6 +88,8 @@ async def test_former_preset_reverts_a_move_that_failed(clusters):
     moved = make_pair("besu", "haproxy", ("dns", {"mode": "external-dns"}))
     await clusters.run(api.deploy, moved, exit_code=4, budgets={"dns": 0.000001})
     assert await clusters.list_gateways() == {"emissary-ingress", "haproxy-ingress"}
+    others = await find_other_networks("neighbour", {"east": Access("east", "east", None, clusters.east)}, build)
+    assert [others.used_by(build(each).step("east/gateway")) for each in (former, moved)] == ["besu", "besu"]
     await clusters.run(api.deploy, former)
     assert await clusters.list_gateways() == {"emissary-ingress"}
     assert await clusters.east.list("networking.k8s.io/v1", "Ingress") == []

@@ -13,6 +13,7 @@ from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import cluster_identities, recorded_state
 from bevel_tui.clusters.state.shared_gateways import EDGE, Neighbour, OtherNetworks
 from bevel_tui.kube.client import ApiError
+from bevel_tui.network.gateway_moves import is_gateway_move
 from bevel_tui.network.history import Past, of_data
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
@@ -97,9 +98,12 @@ def _plan_neighbour(name: str, history: recorded_state.StoredHistory, cluster: s
     try:
         other_network = recorded_state.recall_network(name, [history])
         past = of_data(history.founding, other_network) if history.founding else None
-        plan = planner(other_network, past)
+        planned = list(planner(other_network, past).steps)
+        if past is not None and is_gateway_move(past.deployed, other_network):  # it needs both gateways meanwhile
+            former_steps = planner(past.deployed, past.after(past.deployed)).steps
+            planned = [*(step for step in former_steps if step.organization is None), *planned]
     except (BevelError, ValueError, KeyError, TypeError, AttributeError):
         return Neighbour(name, readable=False, is_stopped=is_stopped)
-    steps = tuple(step for step in plan.steps if cluster in {"", step.cluster})
+    steps = tuple(step for step in planned if cluster in {"", step.cluster})
     ports = frozenset(port for node, port in past.ports.items() if cluster in {"", node[0]}) if past else frozenset()
     return Neighbour(name, steps, is_stopped=is_stopped, recorded_ports=ports)

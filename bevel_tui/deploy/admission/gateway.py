@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
+from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.run.run_context import RunContext
@@ -22,10 +23,10 @@ _Problem = tuple[str, str]
 
 
 async def check_gateway(ctx: RunContext, access: Access) -> list[Obstacle]:
-    """Return what a cluster's gateway lacks, if a route changes there and the user may read the gateway. Raises ApiError."""
+    """Return what a cluster's gateway lacks, if a route is new or refused, and the user may read it. Raises BevelError."""
     releases = [step for step in ctx.plan.steps if isinstance(step, ReleaseStep) and step.cluster == access.name]
     releases = [step for step in releases if list_needs(step) and step.id in ctx.decisions]
-    if not any(ctx.decisions[step.id].changes for step in releases):
+    if not any(ctx.decisions[step.id].changes or not ctx.decisions[step.id].ready for step in releases):
         return []
     cluster = ctx.network.cluster(access.name)
     if cluster.existing_gateway is None:
@@ -41,7 +42,7 @@ async def check_gateway(ctx: RunContext, access: Access) -> list[Obstacle]:
             problems = await _check_class(access, releases[0].values["gateway"])
     except ApiError as error:
         if error.status != 403:
-            raise
+            raise cluster_error(access.client, error) from None
         return []
     return [Obstacle("GW-REFUSED", access.name, releases[0].id, *problem) for problem in problems]
 

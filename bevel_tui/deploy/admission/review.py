@@ -44,6 +44,7 @@ async def find_obstacles(ctx: RunContext, rendered: Mapping[str, str | None] | N
     for release in releases:
         by_cluster.setdefault(release.step.cluster, []).append(release)
     results = await gather_all(_review_cluster(ctx, ctx.clusters[name], each) for name, each in by_cluster.items())
+    results = [*results, *await gather_all(check_gateway(ctx, access) for access in ctx.clusters.values())]
     return [_mask_secrets(obstacle, ctx.tools.secrets.values()) for obstacles in results for obstacle in obstacles]
 
 
@@ -51,7 +52,6 @@ async def _review_cluster(ctx: RunContext, access: Access, releases: Sequence[Pl
     steps: list[ReleaseStep] = [release.step for release in releases]
     try:
         obstacles = await check_volumes(access, steps, ctx.former_steps)
-        obstacles += await check_gateway(ctx, access)
         if ctx.network.probe.admission:
             obstacles += await _review_namespaces(access, releases)
             return obstacles + await check_first_run(access, ctx.network, releases)
