@@ -31,7 +31,7 @@ def list_gateway_effects(past: Past, wanted: Network) -> Iterator[Effect]:
         return
     reason = (
         f"both gateways run until {GATEWAYS[wanted.gateway.type].title} answers and the DNS records lead to it; "
-        f"then the network leaves {GATEWAYS[former.gateway.type].title}, and clients must connect again"
+        f"then the network leaves {GATEWAYS[former.gateway.type].title}, and the ledger may pause while all connect again"
     )
     yield Effect(*change, "warning", "", reason, "gateway-moves", wanted.name)
 
