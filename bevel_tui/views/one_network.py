@@ -74,7 +74,8 @@ def _hosts(networks: Iterable[NetworkFacts]) -> set[str]:
 
 
 def _is_about(finding: Finding, hosts: set[str]) -> bool:
-    return finding.kind == "Host" and _host(finding.name) in hosts
+    target = finding.name if finding.kind == "Host" else finding.facts.check_target
+    return bool(target) and _host(target) in hosts
 
 
 def _host(target: str) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import overview
@@ -50,6 +50,12 @@ def test_selected_network_is_shown_alone() -> None:
     )
     assert overview(alone, diagnosis) == overview(healthy(), Diagnosis())
     assert not diagnosis.findings
+
+
+def test_failed_check_of_another_network_is_left_out() -> None:
+    facts = Facts(check_target="https://peer0.example.test:443")
+    stalled = finding("LEDGER-HEIGHT", "").model_copy(update={"kind": "Ledger"}).with_facts(facts)
+    assert not select_network(two_networks(), Diagnosis(findings=(stalled,)), "besu-two-clusters")[1].findings
 
 
 def test_cause_in_another_network_stays() -> None:
