@@ -13,6 +13,7 @@ from bevel_tui import api
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.faults.scene import Scene, ended
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
@@ -84,10 +85,21 @@ async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -
 
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_validators_wait_until_the_others_reach_them(scene: Scene) -> None:
-    """The gateway has a new address, which the other nodes look up only when they start."""
+    """The member has started while the validators' names had no record, so it never dials them."""
     assert ended(await scene.deploy())[0] == 0
     ((_, first),) = blocks(scene, "west").values()
     await lose(scene, new_address=True)
+    scene.world.names.remove("*.east.example.test", "A")
+    west = scene.world.sites[scene.network.cluster("west").context]
+    member = ("Pod", "carrier-bes", "besu-node-member-carrier-1-0")
+    former_uid = west.view.get(*member)["metadata"]["uid"]
+
+    def find_new_member():
+        pod = west.view.get(*member)
+        return pod if pod and pod["metadata"]["uid"] != former_uid and is_ready(pod) else None
+
+    await west.client.delete(ObjectRef("v1", "Pod", member[2], member[1]))
+    await west.view.until(["Pod"], find_new_member)
     events = await scene.deploy(network=impatient(scene.network))
     code, reasons = ended(events)
     assert (code, waits(events)) == (1, {"validator-1", "validator-2"})

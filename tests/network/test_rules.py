@@ -700,6 +700,7 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(change(BESU, ("gateway.type", "none"))))
     judged.append(network(change(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
     judged.append(network(HOST_TWICE))
+    judged.append(make_pair("fabric", "haproxy", ("organizations.1.fabric.msp_id", "northMSP")))
     judged.append(
         make_pair(
             "fabric", "gateway-api", ("organizations.1.fabric.console", True), ("organizations.0.state", "existing")

@@ -19,14 +19,13 @@ PAGE = Path(__file__).parents[2] / "docs" / "reference" / "platforms.md"
 HEAD = """\
 # Ledgers and gateways
 
-A gateway receives all connections to a cluster. Bevel's charts support one gateway for each ledger. `none` means that no
-gateway is installed.
+A gateway receives all connections to a cluster. `none` means that no gateway is installed.
 
 | ledger | within one cluster | over several clusters |
 |---|---|---|
 """
 TAIL = """
-Keys can be stored in Kubernetes Secrets or in HashiCorp Vault with every combination. Bevel's charts do not support Istio.
+Keys can be stored in Kubernetes Secrets or in HashiCorp Vault with every combination.
 
 Without a gateway, the nodes of an Indy network use node ports.
 
@@ -39,6 +38,8 @@ def document(platform: str, gateway: str, vault: bool, clusters: int) -> dict[st
     wanted = change(BASES[platform], ("gateway.type", gateway))
     if platform == "indy" and gateway == "none":
         wanted = change(wanted, ("gateway.p2p_ports", "30010-30050"))
+    for index in range(2 if gateway == "gateway-api" else 0):
+        wanted = change(wanted, (f"clusters.{index}.existing_gateway", {"namespace": "edge", "name": "public"}))
     if clusters == 1:
         wanted = change(wanted, ("organizations.1.cluster", "east"), ("clusters.1", ...))
     if vault:
@@ -65,7 +66,7 @@ def page() -> str:
         possible = []
         for clusters in (1, 2):
             found = []
-            for gateway in ("haproxy", "ambassador", "istio", "none"):
+            for gateway in ("haproxy", "ambassador", "gateway-api", "istio", "none"):
                 answers = {cell(platform, gateway, vault, clusters) == "ok" for vault in (False, True)}
                 assert len(answers) == 1, "the page says that the store of keys makes no difference"
                 found += [f"`{gateway}`"] if answers == {True} else []
