@@ -140,8 +140,8 @@ def _no_blocks_result(ctx: RunContext, returning: ReturningValidators, late: lis
         "failed",
         f"{', '.join(node.release for node in late)} received no blocks from the nodes that have the ledger up to block "
         f"{returning.height}. If one more validator started, the validators would create a new ledger.",
-        "Check whether the nodes can reach each other (bevel-tui check). Nodes look up the addresses of their peers only when "
-        f"they start. If the cluster has a new address, {retry_remedy}",
+        "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose name had no "
+        f"record when the node started. In that case, {retry_remedy}",
         code=str(Code.DESTRUCTIVE),
     )
 

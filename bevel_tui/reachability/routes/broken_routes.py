@@ -39,7 +39,8 @@ class Judge:
             routes = [route for route in self.edge.routes if route.is_tcp and route.port == endpoint.port]
         else:
             routes = [route for route in self.edge.routes if route.serves(endpoint.host)]
-        kinds = [routes[0].kind] if routes else kinds
+        fitting_kinds = [kind for kind in kinds if kind.startswith("TCP") == is_tcp]
+        kinds = [routes[0].kind] if routes else fitting_kinds or kinds
         run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
 
         def fail(code: str, summary: str, remedy: str = _redeploy_remedy(endpoint)) -> Verdict:
@@ -52,9 +53,8 @@ class Judge:
             return fail("route-missing", f"no {' or '.join(kinds)} {wanted}")
         ours = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
         if not ours:
-            return fail(
-                "route-class", f"{routes[0].words} is for {routes[0].gateway}, but the gateway is {self.edge.name}"
-            )
+            choice = "has the class" if routes[0].kind == "Ingress" else "names the Gateway"
+            return fail("route-class", f"{routes[0].words} {choice} {routes[0].gateway} instead of {self.edge.name}")
         right = [route for route in ours if is_tcp or route.passthrough == (endpoint.protocol == "tls")]
         if not right:
             problem = (
