@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import NAMESPACE_LABEL, Object
 from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
 
@@ -35,7 +35,6 @@ _MORE_BUDGETS = Correction(
 
 #: on the pods that bevel-tui starts itself
 _NETWORK_LABEL = "bevel-tui.dev/network"
-_NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 
 
 def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseStep]:
@@ -182,7 +181,7 @@ def _list_ports(numbers: set[int], protocol: str = "TCP") -> list[Object]:
 
 
 def _select_namespaces(names: Sequence[str]) -> Object:
-    return {"namespaceSelector": {"matchExpressions": [{"key": _NAMESPACE_LABEL, "operator": "In", "values": names}]}}
+    return {"namespaceSelector": {"matchExpressions": [{"key": NAMESPACE_LABEL, "operator": "In", "values": names}]}}
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:

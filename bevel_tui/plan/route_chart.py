@@ -88,17 +88,19 @@ def _plan_access(
     network: Network, nodes: Sequence[ReleaseStep], gateways: Mapping[str, AddressStep]
 ) -> Iterator[ReleaseStep]:
     """Yield for each organization the release with what its routes share."""
-    for first in {node.organization: node for node in nodes}.values():
-        gateway = gateways[first.cluster]
+    for any_node in {node.organization: node for node in nodes}.values():
+        gateway = gateways[any_node.cluster]
         values: dict[str, Any] = {}
         has_policies = platform(network.platform.type).pod_defaults is not None
-        if has_policies and is_enabled(network, first.cluster, "network_policy"):
-            own = [endpoint for node in nodes if node.organization == first.organization for endpoint in node.endpoints]
+        if has_policies and is_enabled(network, any_node.cluster, "network_policy"):
+            own = [
+                endpoint for node in nodes if node.organization == any_node.organization for endpoint in node.endpoints
+            ]
             values["ingress"] = [policy_chart.build_gateway_rule(network, gateway, exposed_endpoints(own))]
-        if gateway.names_service is not None and gateway.names_service.namespace == first.namespace:
+        if gateway.names_service is not None and gateway.names_service.namespace == any_node.namespace:
             values["namesService"] = gateway.names_service.name
         if values:
-            yield _build_step(first, f"{network.gateway.type}-access", values, "the gateway's access to the nodes")
+            yield _build_step(any_node, f"{network.gateway.type}-access", values, "the gateway's access to the nodes")
 
 
 def _build_step(node: ReleaseStep, release: str, values: Mapping[str, Any], about: str) -> ReleaseStep:

@@ -14,6 +14,8 @@ from typing import Any
 Object = Mapping[str, Any]
 #: the field selector that omits the large Secrets in which Helm stores its releases
 WITHOUT_HELM_RECORDS = "type!=helm.sh/release.v1"
+#: the API server gives every namespace this label with its name
+NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 #: an object, or a part of one, that the code builds or changes
 MutableObject = dict[str, Any]
 #: where a container finds the token of its ServiceAccount

@@ -14,6 +14,7 @@ from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.gateways.listeners import list_missing_listeners, list_refused_listeners
 from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
+from bevel_tui.records.gateways.routes import HAPROXY_PREFIX
 from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
 from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -51,7 +52,7 @@ async def _check_class(access: Access, name: str) -> list[_Problem]:
     """Another controller would take the Ingress of a TCP port for the default backend of all its hosts."""
     ingress_class = await access.client.get(ObjectRef("networking.k8s.io/v1", "IngressClass", name))
     controller = str(get_spec(ingress_class or {}).get("controller") or "")
-    if not controller or controller.startswith("haproxy-ingress.github.io/"):
+    if not controller or controller.startswith(HAPROXY_PREFIX):
         return []
     cause = f"IngressClass {name} belongs to {controller}, which does not forward the nodes' TCP ports"
     return [

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.state.removal_order import removal_needs, removal_order, step_object
+from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.steps import DnsStep, HandoffStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 PREFIX = "remove/"
@@ -93,7 +94,7 @@ def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
         if step.id not in old_identities:
             added.append(step)
         elif isinstance(step, ReleaseStep) and _identity_of(step) != old_identities[step.id]:
-            added.append(replace(step, id=f"{step.cluster}/{step.namespace}/{step.release}"))
+            added.append(replace(step, id=release_id(step.cluster, str(step.namespace), step.release)))
     return added
 
 

@@ -9,7 +9,6 @@ may be removed next.
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gateway_service import read_gateway_service
@@ -37,11 +36,11 @@ async def has_dns_records(run: Run, step: DnsStep, access: Access) -> bool:
     reach = run.backends.reach(run.network, run.options)
     if step.update is None:
         gateway = _find_gateway(run, step)
-        if gateway is None or await access.client.get(gateway.annotated_service) is None:
+        if gateway is None:
             return False
-        # the names are on the real Service, which is not read for a stated address
-        source = gateway if gateway.names_service else replace(gateway, address=None)
-        service = await read_gateway_service(access.client.get, source)
+        service = await access.client.get(gateway.annotated_service)
+        if service is not None and gateway.names_service is not None:  # only the Gateway has the addresses
+            service = await read_gateway_service(access.client.get, gateway)
         if service is None:
             return False
         announced = len(external_dns.find_missing_names(step, service)) < len(external_dns.names_of(step))

@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.object_fields import find_selected, find_service_pods, selects
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import (
+    NAMESPACE_LABEL,
     Object,
     get_labels,
     get_name,
@@ -23,8 +24,6 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: the default p2p ports of Besu, GoQuorum and Substrate, and their names in Bevel's charts
 _PEER_PORTS, _PEER_PORT_NAMES = (30303, 30333), ("rlpx", "pc-p2p", "p2p")
-#: label that the API server gives to every namespace
-_NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -96,7 +95,7 @@ def list_policies_blocking_dns(snapshot: ClusterSnapshot, pod: Object) -> Iterat
 def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, service: Object) -> Finding | None:
     """Report NET-POLICY if the ready pods of a Service accept no connections from the gateway's namespace."""
     source_labels = {
-        _NAMESPACE_NAME: gateway_namespace,
+        NAMESPACE_LABEL: gateway_namespace,
         **get_labels(snapshot.find("Namespace", None, gateway_namespace) or {}),
     }
     selector = get_spec(service).get("selector") or {}

@@ -9,9 +9,16 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
 from bevel_tui.records.gateways.routes import covers_host
-from bevel_tui.records.objects import MutableObject, Object, get_namespace, get_spec, get_status, matches_selector
+from bevel_tui.records.objects import (
+    NAMESPACE_LABEL,
+    MutableObject,
+    Object,
+    get_namespace,
+    get_spec,
+    get_status,
+    matches_selector,
+)
 
-NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 _PROTOCOLS = {"http": "HTTP", "ws": "HTTP", "https": "HTTPS", "wss": "HTTPS", "tls": "TLS", "tcp": "TCP"}
 
 #: the labels of namespaces by their names
