@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.deploy.remove.destroy import DEFINITION_GONE, Removal, in_order, removal_needs, removal_order
+from bevel_tui.deploy.remove.destroy import CLAIM_GONE, DEFINITION_GONE, Removal, in_order, removal_needs, removal_order
 from bevel_tui.helm.driver import Outcome
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef, ReleaseStep
@@ -99,6 +99,29 @@ async def test_purge_removes_data_and_the_namespaces_that_are_ours(world: Any) -
     assert ("Namespace", None, "alpha") not in east
     assert ("Namespace", None, "bevel-tui") not in east
     assert ("Namespace", None, "beta") in west
+
+
+@pytest.mark.parametrize(("pod_ends_after", "stays"), [(30, False), (2 * CLAIM_GONE, True)])
+async def test_purge_waits_for_claims_in_a_namespace_that_stays(world, pod_ends_after, stays):
+    east, key = world.clusters["east"], ("v1", "PersistentVolumeClaim", "alpha", "data-validator-1-0")
+    east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "alpha"}})
+    await world.run()
+    claim = {"apiVersion": "v1", "kind": key[1], "metadata": {"name": key[3], "namespace": "alpha"}}
+    east.put(claim)
+    delete = east.delete
+
+    async def protect_claims(ref, **options):
+        if ref.kind != key[1]:
+            return await delete(ref, **options)
+        east.put({**claim, "metadata": {**claim["metadata"], "deletionTimestamp": "2026-01-01T00:00:00Z"}})
+        asyncio.get_running_loop().call_later(pod_ends_after, east.remove, *key)
+        return True
+
+    east.delete = protect_claims
+    events = await world.run("destroy", purge_data=True)
+    assert events[-1].exit_code == 0, events[-1].error
+    assert (key in east.objects) == stays
+    assert any(e.type == "notice" and e.code == "claim-stays" for e in events) == stays
 
 
 async def test_a_removal_hook_that_fails_does_not_stop_a_purge(world: Any) -> None:

@@ -15,6 +15,8 @@ does only what the gate's permit allows.
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import shlex
 from collections.abc import Iterable, Mapping
 from typing import Literal
 
@@ -65,6 +67,8 @@ __all__ = ["Removal", "destroy_body", "found_releases", "in_order", "is_present"
 _HOOK_TIMEOUT = 120
 #: timeout in seconds for the API server to delete the objects of a kind
 DEFINITION_GONE = 120.0
+#: timeout in seconds for a deleted claim; longer than the grace period of its pod
+CLAIM_GONE = 120.0
 #: by cluster: (namespace, release) -> release records
 Found = dict[str, dict[tuple[str, str], tuple[Record, ...]]]
 
@@ -294,6 +298,7 @@ class Removal:
         self.cancel = cancel or run.cancel
         #: (cluster, namespace) of releases that other programs apply
         self._staying: set[tuple[str, str]] = set()
+        self._deleted_claims: set[tuple[str, ObjectRef]] = set()
 
     async def carry_out(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
         """Remove the steps of `order`, each after its `needs`. The run must know these steps."""
@@ -312,6 +317,21 @@ class Removal:
         capacity = {"helm": options.helm_processes}
         capacity.update({f"helm/{name}": options.helm_per_cluster for name in self.run.clusters})
         await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.observe())
+        # at the end, so that no release waits for the pods of another one
+        await gather_all(self._wait_for_claim(cluster, claim) for cluster, claim in self._deleted_claims)
+
+    async def _wait_for_claim(self, cluster: str, claim: ObjectRef) -> None:
+        """Wait until a deleted claim is gone, or warn. Kubernetes keeps it until the last pod that uses it has ended."""
+        access = self.run.clusters[cluster]
+        with contextlib.suppress(ApiError):
+            is_gone = await self.cancel.unless_stopped(until_gone(access.client, claim), CLAIM_GONE)
+            if is_gone or self.cancel.stopping.is_set():
+                return
+        text = (
+            f"Kubernetes has not confirmed the deletion of volume claim {claim.name}. To see which pod still uses it, run: "
+            f"kubectl --context {shlex.quote(access.context)} -n {claim.namespace} describe pvc {claim.name}"
+        )
+        self.run.emit(Notice(level="warning", cluster=cluster, text=text, code="claim-stays"))
 
     async def _remove_step(self, task: Task, hold: Hold) -> Result:
         step = self.run.progress.steps[task.id]
@@ -419,6 +439,7 @@ class Removal:
         has_changed = False
         for claim in await claims_of(access.client, step):
             has_changed = await access.client.delete(claim) or has_changed
+            self._deleted_claims.add((step.cluster, claim))
         for product in step.produces:
             if (step.cluster, product.ref) not in self.kept:
                 has_changed = await access.client.delete(product.ref) or has_changed
@@ -445,6 +466,8 @@ class Removal:
         if not is_ours(existing_namespace, self.run.plan.network_name):
             return await self._delete_contract_objects(step, access)
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
+        # the namespace outlives its claims, and the right to read them may end with it
+        self._deleted_claims -= {(step.cluster, c) for _, c in self._deleted_claims if c.namespace == step.namespace}
         self._report_wait(step, ref)
         if not await self.cancel.unless_stopped(until_gone(access.client, ref)):
             return Result("cancelled", "stopped while the namespace was being deleted")
