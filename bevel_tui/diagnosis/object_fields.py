@@ -168,6 +168,11 @@ def containers(pod: Object) -> Iterator[tuple[str, Mapping[str, Any]]]:
             yield str(entry.get("name", "")), entry
 
 
+def has_available_pod(deployment: Object) -> bool:
+    """Whether a Deployment still serves. Its condition Available is already false when one of two pods is lost."""
+    return bool(get_status(deployment).get("availableReplicas"))
+
+
 def get_waiting_state(entry: Mapping[str, Any]) -> Mapping[str, Any]:
     """The waiting state of a container status, or an empty mapping."""
     value = (entry.get("state") or {}).get("waiting")

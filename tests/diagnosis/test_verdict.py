@@ -176,3 +176,18 @@ def test_a_running_deployment_is_no_outage():
     lease = {"metadata": {"name": "bevel-tui-net"}, "spec": {"holderIdentity": "a", "renewTime": JUST_NOW}}
     east = replace(east, objects={**east.objects, "Lease": (lease,)})
     assert judge(replace(snapshot, clusters=(east, west))) == ("unknown", [])
+
+
+@pytest.mark.parametrize(
+    ("pages", "is_reported"),
+    [(fabric_pages(each(2, 2), each(3)), False), (fabric_pages(each(2, 2), each(0)), True), (lambda node: "", True)],
+    ids=["a leader", "no leader", "no metrics"],
+)
+def test_a_present_leader_outweighs_a_peers_log(pages, is_reported):
+    snapshot = take(describe(*TWO), pages)
+    east, west = snapshot.clusters
+    west.find("Pod", "carrier-net", "fabric-peernode-peer0-0")["status"]["containerStatuses"] = [{"name": "peer0"}]
+    line = 'WARN [gateway] Submit -> Unsuccessful response status=SERVICE_UNAVAILABLE info="no Raft leader"'
+    west = replace(west, logs={"carrier-net/fabric-peernode-peer0-0/peer0": (line,)})
+    codes = {finding.code for finding in diagnose(replace(snapshot, clusters=(east, west))).findings}
+    assert ("FAB-LEADER" in codes) == is_reported

@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.rules.dependencies import Needs, Thing, locate_finding,
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION
 from bevel_tui.diagnosis.rules.verdict import judge_ledger
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import NetworkFacts
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 #: what running nodes show when they lack their peers
 _SYMPTOMS = frozenset({"LEDGER-PEERS", "LEDGER-HEIGHT", "LEDGER-BEHIND", "LEDGER-CHECK", "POD-LOG", "POD-CONNECT"})
@@ -44,6 +44,21 @@ def link_outages(needs: Needs, findings: Mapping[str, Finding], outages: Iterabl
             if symptom.caused_by is None:
                 linked[symptom.id] = symptom.model_copy(update={"caused_by": outage.id})
     return linked
+
+
+def is_past_election(snapshot: Snapshot, finding: Finding) -> bool:
+    """Whether a log has reported a missing leader, and every running orderer has one again.
+
+    A peer logs the refusal that it gets during an election, but not the end of that election.
+    """
+    if finding.code != "FAB-LEADER" or not finding.facts.is_from_ready_pod:
+        return False
+    answers: set[bool | None] = set()
+    for network in snapshot.networks:
+        for state in judge_ledger(snapshot, network).nodes if _belongs_to(network, finding) else ():
+            if state.node.role == "orderer" and state.state == "ready":
+                answers |= {figures.has_leader for figures in state.figures} or {None}
+    return answers == {True}
 
 
 def _belongs_to(network: NetworkFacts, finding: Finding) -> bool:

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_noise_for
-from bevel_tui.diagnosis.causes.outage_causes import link_outages
+from bevel_tui.diagnosis.causes.outage_causes import is_past_election, link_outages
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
@@ -55,7 +55,8 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     cause are left out."""
     unique: dict[str, Finding] = {}
     for finding in found:
-        unique.setdefault(finding.id, finding)
+        if not is_past_election(snapshot, finding):
+            unique.setdefault(finding.id, finding)
     outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in {OUTAGE, PARTITION}]
     findings_by_thing: dict[Thing, list[Finding]] = {}
     for finding in unique.values():

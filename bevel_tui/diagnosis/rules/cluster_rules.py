@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_NODE, load_advice
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
-from bevel_tui.diagnosis.object_fields import age, is_name_server
+from bevel_tui.diagnosis.object_fields import age, has_available_pod, is_name_server
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.objects import (
     Object,
@@ -355,7 +355,7 @@ def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
         available = find_condition(deployment, "Available") or {}
         nothing = get_spec(deployment).get("replicas") == 0  # it reports itself as available then
         down = available.get("status") == "False" and age(snapshot, available.get("lastTransitionTime")) >= _DNS
-        if nothing or down:
+        if nothing or (down and not has_available_pod(deployment)):
             yield make_finding(
                 "CLUSTER-DNS",
                 snapshot,

@@ -349,6 +349,11 @@ def _recent_events(snapshot: ClusterSnapshot, pod: Object) -> Iterator[Object]:
             yield event
 
 
+def _is_about_ready_container(event: Object, pod: Object) -> bool:
+    path = (event.get("involvedObject") or {}).get("fieldPath", "")  # such as spec.containers{proxy}
+    return any(entry.get("ready") and path.endswith(f"{{{name}}}") for name, entry in containers(pod))
+
+
 def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-PROBE and POD-LIVENESS for pods that run but do not answer."""
     for pod in snapshot.of("Pod"):
@@ -360,12 +365,11 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
             continue  # most pods; their events are not needed
         pod_namespace, pod_name = get_namespace(pod), get_name(pod)
         kill = _find_probe_kill(snapshot, pod)
-        probe_messages = [
-            str(e.get("message")) for e in _recent_events(snapshot, pod) if e.get("reason") == "Unhealthy"
-        ]
+        failures = [event for event in _recent_events(snapshot, pod) if event.get("reason") == "Unhealthy"]
         if kill is not None and restarted:
-            yield _report_probe_kill(snapshot, pod, kill, probe_messages)
+            yield _report_probe_kill(snapshot, pod, kill, [str(event.get("message")) for event in failures])
             continue
+        probe_messages = [str(event.get("message")) for event in failures if not _is_about_ready_container(event, pod)]
         probed = [message for message in probe_messages if message.startswith(("Readiness probe", "Startup probe"))]
         if ready.get("status") != "False" or age(snapshot, ready.get("lastTransitionTime")) < UNREADY or not probed:
             continue

@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.object_fields import (
     events_about,
     find_selected,
     has_address,
+    has_available_pod,
     read_scope_settings,
     selects,
 )
@@ -127,7 +128,7 @@ def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
                 and not int(get_status(workload).get("numberAvailable") or 0)
             )
             since = available.get("lastTransitionTime") or workload["metadata"].get("creationTimestamp")
-            if down and age(snapshot, since) >= _ENDPOINTS:
+            if down and not has_available_pod(workload) and age(snapshot, since) >= _ENDPOINTS:
                 yield make_finding(
                     "GW-DOWN",
                     snapshot,
