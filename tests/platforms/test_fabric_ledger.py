@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import shutil
@@ -230,3 +231,27 @@ async def test_refused_pods_are_told_beside_the_heights() -> None:
     problems = {(item.organization, item.problem) for item in items if isinstance(item, NodeHeight)}
     assert ("supplychain", "its blocks cannot be read: no pods here") in problems
     assert ("carrier", "its blocks cannot be read: no pods here") in problems
+
+
+async def test_no_node_lags_because_the_pod_started_later():
+    length, was_asked = 10, asyncio.Event()
+
+    async def serve_metrics(reader, writer):
+        await reader.readuntil(b"\r\n\r\n")
+        page = f'ledger_blockchain_height{{channel="allchannel"}} {length}\n'
+        writer.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(page)}\r\n\r\n{page}".encode())
+        writer.close()
+        was_asked.set()
+
+    class BusyChannel(Refusing):
+        async def lines(self, command):
+            nonlocal length
+            await was_asked.wait()
+            length = 20
+            yield json.dumps({"node": "peer0.supplychain-net:7051", "channel": "allchannel", "height": length})
+
+    async with await asyncio.start_server(serve_metrics, "127.0.0.1", 0) as server:
+        target = Target("orderer1-ops", server.sockets[0].getsockname()[1], "127.0.0.1", Dialer(), 30.0)
+        access = BusyChannel(LedgerNode(SimpleNamespace(service="orderer1.supplychain-net:9443"), target))
+        entries = ledger_reader.follow(VIEW.network, access, LedgerQuery(follow=False))
+        assert {entry.node: entry.height async for entry in entries} == {"peer0": 19, "orderer1": 19}

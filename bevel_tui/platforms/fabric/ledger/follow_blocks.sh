@@ -57,5 +57,6 @@ metrics() {
   done
 }
 for channel in $CHANNELS; do follow "${channel%%=*}" "${channel#*=}" & done
+[ -n "$FOLLOW" ] || wait # the heights of all nodes are compared at the end
 [ -z "$METRICS" ] || metrics &
 wait

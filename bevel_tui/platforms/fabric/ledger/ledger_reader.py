@@ -72,8 +72,15 @@ async def follow(
         _GroupReader(view, access, query, group, heights, far_nodes, has_heights=bool(reached)).follow()
         for group in groups
     ]
-    streams += [follow_node(heights, n, access, reached[n.operations]) for n in nodes if n.operations in reached]
-    async with aclosing(join_streams(streams)) as items:
+
+    def ask_nodes() -> list[AsyncGenerator[NodeHeight | LedgerBlock]]:
+        return [follow_node(heights, n, access, reached[n.operations]) for n in nodes if n.operations in reached]
+
+    async with aclosing(join_streams(streams + ask_nodes())) as items:
+        async for item in items:
+            yield item
+    # A busy channel has grown while the pod started. By their first answers, all other nodes would seem to lag.
+    async with aclosing(join_streams(ask_nodes())) as items:
         async for item in items:
             yield item
 
