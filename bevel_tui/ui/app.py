@@ -275,10 +275,13 @@ class BevelApp(OrderedKeys[int]):
                         session.control.stop()
                 self.run_worker(self._when_ended(running), name="leaving")
 
+        consequence = "Everything in the clusters is kept. The next run resumes from this point."
+        if all(session.deployment is not None and session.deployment.rehearsal for session in running):
+            consequence = "The simulated clusters stop when you quit, and keep nothing."
         self.push_screen(
             Dialog(
                 "Quit?",
-                f"Still running: {names}.\n\nEverything in the clusters is kept. The next run resumes from this point.",
+                f"Quitting ends the {names}.\n\n{consequence}",
                 (
                     Answer("stay", "Keep watching", "k"),
                     Answer("stop", "Finish the running steps, then quit", "f"),

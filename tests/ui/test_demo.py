@@ -33,6 +33,9 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
     async with running(app, (100, 30)) as pilot:
         await pilot.press("ctrl+n")  # too early
         await see("Demo 1/4", "simulated", "◐")
+        await pilot.press("ctrl+c")
+        assert "keep nothing" in picture(app)
+        await pilot.press("k")
         await see("Demo 2/4", "a transaction sent in east")
         await pilot.press("ctrl+n")
         await see("Demo 3/4", "NET-PARTITION", "no connection")
