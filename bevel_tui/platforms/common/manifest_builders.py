@@ -9,12 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
 
 #: placeholders: images are never pulled with these manifests
 READ_WRITE_ONCE = ["ReadWriteOnce"]
-AMBASSADOR = "getambassador.io/v3alpha1"
 
 
 def labels(
@@ -325,7 +325,7 @@ def ingress(
 
 def ambassador(kind: str, name: str, namespace: str, spec: Object) -> MutableObject:
     """A route of Emissary-ingress or Edge Stack."""
-    return {"apiVersion": AMBASSADOR, "kind": kind, "metadata": meta(name, namespace), "spec": dict(spec)}
+    return {"apiVersion": AMBASSADOR_API, "kind": kind, "metadata": meta(name, namespace), "spec": dict(spec)}
 
 
 def tcp_listener(name: str, namespace: str, port: int) -> MutableObject:
