@@ -12,7 +12,7 @@ platform:
   type: fabric
   channels:
     - name: allchannel
-      batch: {timeout: 250ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
+      batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
   chaincodes:
     # Installed on every peer, approved by each organization, committed once, then initialized with one call.
     # For new code raise version and sequence; bevel-tui then installs, approves and commits again.

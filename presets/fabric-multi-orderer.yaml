@@ -12,10 +12,10 @@ platform:
   type: fabric
   channels:
     - name: allchannel
-      batch: {timeout: 250ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
+      batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
     - name: audit
       participants: [supplychain]
-      batch: {timeout: 250ms, max_messages: 500} # for new networks
+      batch: {timeout: 500ms, max_messages: 500} # for new networks
 
 gateway:
   type: haproxy

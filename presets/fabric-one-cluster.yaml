@@ -12,7 +12,7 @@ platform:
   type: fabric
   channels:
     - name: allchannel   # without `participants`, every organization that has peers joins
-      batch: {timeout: 250ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
+      batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
 
 gateway:
   type: haproxy          # passes TLS through to peers and orderers, as Fabric needs it

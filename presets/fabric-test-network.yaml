@@ -13,7 +13,7 @@ platform:
   channels:
     - name: mychannel
       participants: [org1, org2]
-      batch: {timeout: 250ms, max_messages: 500}
+      batch: {timeout: 500ms, max_messages: 500}
 
 gateway:
   type: haproxy

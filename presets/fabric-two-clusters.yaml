@@ -14,7 +14,7 @@ platform:
   channels:
     - name: allchannel
       participants: [supplychain, carrier]
-      batch: {timeout: 250ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
+      batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
 
 gateway:
   type: haproxy
