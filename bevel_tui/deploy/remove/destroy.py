@@ -16,7 +16,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import shlex
 from collections.abc import Iterable, Mapping
 from typing import Literal
 
@@ -60,6 +59,7 @@ from bevel_tui.kube.guarded_client import may_identify_ledger
 from bevel_tui.kube.permit import Permit
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
+from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 __all__ = ["Removal", "destroy_body", "found_releases", "in_order", "is_present", "removal_needs", "removal_order"]
@@ -329,7 +329,7 @@ class Removal:
                 return
         text = (
             f"Kubernetes has not confirmed the deletion of volume claim {claim.name}. To see which pod still uses it, run: "
-            f"kubectl --context {shlex.quote(access.context)} -n {claim.namespace} describe pvc {claim.name}"
+            f"{kubectl(access.context, claim.namespace)} describe pvc {claim.name}"
         )
         self.run.emit(Notice(level="warning", cluster=cluster, text=text, code="claim-stays"))
 
