@@ -10,9 +10,10 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.diagnosis.rules.verdict import judge_ledger, judge_links
+from bevel_tui.diagnosis.rules.verdict import WORKS, judge_ledger, judge_links, list_ledger_lines
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
 from bevel_tui.watch.planned_objects import build_network_facts
 from tests.platforms.networks import document
@@ -191,3 +192,12 @@ def test_a_present_leader_outweighs_a_peers_log(pages, is_reported):
     west = replace(west, logs={"carrier-net/fabric-peernode-peer0-0/peer0": (line,)})
     codes = {finding.code for finding in diagnose(replace(snapshot, clusters=(east, west))).findings}
     assert ("FAB-LEADER" in codes) == is_reported
+
+
+def test_the_line_says_that_a_lost_node_stops_nothing():
+    snapshot = take(describe(*BESU), besu_pages(each(4, 4), each(3, 3)), lost=["bank/validator-1"])
+    (network,) = snapshot.networks
+    failed = CheckResult(id=WORKS, cluster="east", target=network.name, status="failed", summary="HTTP 503")
+    (line,) = list_ledger_lines(replace(snapshot, checks=(failed,)))
+    assert (line.status, line.facts["answer"]) == ("failed", "yes")
+    assert line.summary == f"{judge_ledger(snapshot, network).sentence}; HTTP 503"

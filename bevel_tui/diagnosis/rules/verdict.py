@@ -291,7 +291,10 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
         remedy = "To find the cause, run bevel-tui diagnose."
         changes |= {"status": "failed", "code": "ledger-not-everywhere", "remedy": base.remedy or remedy}
     elif line is not None and (line.status == "failed" or (line.status, verdict.answer) == ("warning", "yes")):
-        changes["summary"] = line.summary
+        has_lost_node = any(state.state == "down" for state in verdict.nodes)
+        was_refused = any(check.id == TRANSACTION and check.status == "failed" for check in snapshot.checks)
+        survives = verdict.answer == "yes" and has_lost_node and not was_refused
+        changes["summary"] = f"{verdict.sentence}; {line.summary}" if survives else line.summary
     elif verdict.answer != "yes":
         changes["status"] = "skipped" if base.status == "ok" else base.status
     elif line is not None:
