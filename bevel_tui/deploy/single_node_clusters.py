@@ -8,10 +8,12 @@ the cluster has grown. What the preset states stays, and so does everything if t
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import product
 from typing import Any, cast
 
 from bevel_tui.clusters.state.other_networks import Planner
 from bevel_tui.deploy.run.run_lifecycle import Run
+from bevel_tui.gateways import ambassador
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.defaults import with_small_size
 from bevel_tui.plan import policy_chart
@@ -54,11 +56,11 @@ async def choose_small_sizes(run: Run, planner: Planner) -> None:
 async def lift_budgets(run: Run) -> None:
     """Change the run's final plan."""
     lifted_steps: dict[str, ReleaseStep] = {}
-    for step in run.plan.steps:
-        if isinstance(step, ReleaseStep) and policy_chart.has_budget(step):
+    for step, chart in product(run.plan.steps, (policy_chart, ambassador)):
+        if isinstance(step, ReleaseStep) and chart.has_budget(step):
             is_stated = run.network.pods.disruption_budget or run.network.cluster(step.cluster).pods.disruption_budget
             if step.managed and not is_stated and await _find_only_node(run, step.cluster):
-                lifted_steps[step.id] = policy_chart.lift_budgets(step)
+                lifted_steps[step.id] = chart.lift_budgets(step)
     if lifted_steps:
         run.adopt(
             replace(cast("Any", run.plan), steps=tuple(lifted_steps.get(step.id, step) for step in run.plan.steps))

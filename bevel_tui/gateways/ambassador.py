@@ -13,6 +13,7 @@ own Host with their own certificate.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.gateways import placeholder_ambassador_charts
@@ -36,8 +37,10 @@ from bevel_tui.gateways.common import (
 )
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
+from bevel_tui.records.pods import RoleSettings
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 
 NAMESPACE = "ambassador"
@@ -48,6 +51,11 @@ DEFAULTS = GatewayChart("bevel-gateway-defaults", "1.0.0", "Apache-2.0")
 
 #: two, so that one pod can fail; the charts' default of three requests 600m CPU, too much for small clusters
 REPLICAS = 2
+
+_DRAIN = Correction("gateway-drain", "A drain can stop both pods of Emissary, and with them all links to this cluster.")
+_BUDGET_KEY, _BUDGET = "podDisruptionBudget", {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"}
+#: The load balancer must forget a deleted pod before it stops, because Besu waits for 30 s after a refused connection.
+_LIFECYCLE = {"preStop": {"exec": {"command": ["sleep", "5"]}}}
 
 behaviours: dict[str, ChartBehaviour] = {
     EMISSARY_CRDS.name: describe_pods(EMISSARY_CRDS.version),
@@ -141,6 +149,30 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     service = ObjectRef("v1", "Service", gateway.release, NAMESPACE)
     ready = (gateway.id, defaults.id)
     return (*namespaces, *releases, *closing_steps(network, cluster, exposed, service=service, ready=ready))
+
+
+def prepare_for_drain(step: ReleaseStep, settings: RoleSettings, *, with_budget: bool) -> ReleaseStep:
+    """Return Emissary's release with pods that leave one at a time, except at the small size. The preset's `values` win."""
+    if step.chart != EMISSARY.name:
+        return step
+    wanted = {"lifecycle": _LIFECYCLE, **({_BUDGET_KEY: _BUDGET} if with_budget else {})}
+    added = {key: value for key, value in wanted.items() if key not in settings.values and settings.size != "small"}
+    return mark_correction(_DRAIN, step, _replace_values(step, {**step.values, **added}))
+
+
+def has_budget(step: ReleaseStep) -> bool:
+    """Whether a release has the budget of `prepare_for_drain`."""
+    return step.chart == EMISSARY.name and step.values.get(_BUDGET_KEY) == _BUDGET
+
+
+def lift_budgets(step: ReleaseStep) -> ReleaseStep:
+    """Return the release without that budget."""
+    return _replace_values(step, {key: value for key, value in step.values.items() if key != _BUDGET_KEY})
+
+
+def _replace_values(step: ReleaseStep, values: Mapping[str, Any]) -> ReleaseStep:
+    changed = replace(step, values=values)
+    return finish_step(changed, manifests(changed), behaviours[step.chart])
 
 
 # ---------------------------------------------------------------- values

@@ -136,6 +136,8 @@ def _gateway_pod(
             **values["readinessProbe"],
         },
     }
+    if "lifecycle" in values:
+        gateway["lifecycle"] = values["lifecycle"]
     return add_placement(pod({**labels, "profile": "main"}, name, [gateway]), values)
 
 
@@ -191,9 +193,19 @@ def _build_gateway(
             ports=[("ambassador-admin", 8877), ("ambassador-snapshot", 8005)],
         ),
         _set_replicas(deployment(name, namespace, template), values["replicaCount"]),
+        *_build_budgets(name, namespace, labels, values),
         *_build_listeners(listeners, namespace),
         ambassador("Module", "ambassador", namespace, {"config": {"diagnostics": {"enabled": False}}}),
     ]
+
+
+def _build_budgets(
+    name: str, namespace: str, labels: Mapping[str, str], values: Mapping[str, Any]
+) -> Sequence[MutableObject]:
+    if not values.get("podDisruptionBudget"):
+        return []
+    spec = {"selector": {"matchLabels": dict(labels)}, **values["podDisruptionBudget"]}
+    return [{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": meta(name, namespace), "spec": spec}]
 
 
 def _build_listeners(name: str, namespace: str) -> Sequence[MutableObject]:

@@ -1,15 +1,21 @@
 """What a plan does so that one Kubernetes node may fail, and what running networks keep."""
 
+import json
+import os
+import subprocess
 from types import SimpleNamespace
 
 import pytest
 
+from bevel_tui.gateways import ambassador
 from bevel_tui.plan import policy_chart
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, take_back_corrections
+from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.objects import matches_selector
+from bevel_tui.records.shell import read_script
 from bevel_tui.sandbox.workloads.nodes import find_node
 from tests.plan.test_pod_settings import find_objects, find_pods, list_releases, make_network
 
@@ -57,9 +63,44 @@ def test_each_chaincode_has_servers_on_two_nodes():
     assert small["one/cc-assets"]["spec"]["replicas"] == 1
 
 
-def test_replicas_of_the_gateway_spread():
-    (gateway,) = (step for step in list_releases(make_network("besu")) if step.id == "east/gateway")
-    assert [c.name for c in list_missing_corrections(gateway, {})] == ["spread"]
+def plan_gateway(**pods):
+    return next(step for step in list_releases(make_network("besu", pods=pods)) if step.id == "east/gateway")
+
+
+def list_budgets(step):
+    return [one["spec"] for one in manifests(step) if one["kind"] == "PodDisruptionBudget"]
+
+
+def test_replicas_of_the_gateway_spread_and_leave_in_turn():
+    gateway = plan_gateway()
+    assert [c.name for c in list_missing_corrections(gateway, {})] == ["spread", "gateway-drain"]
+    (budget,) = list_budgets(gateway)
+    (pod,) = (one["spec"]["template"] for one in manifests(gateway) if one["kind"] == "Deployment")
+    assert budget["maxUnavailable"] == 1 and matches_selector(budget["selector"], pod["metadata"]["labels"])
+    assert "preStop" in pod["spec"]["containers"][0]["lifecycle"]
+    assert not list_budgets(plan_gateway(disruption_budget=False))
+
+
+def test_a_running_gateway_on_one_node_stays_unchanged():
+    gateway = plan_gateway()
+    lifted = ambassador.lift_budgets(gateway)
+    assert ambassador.has_budget(gateway) and not list_budgets(lifted)
+    assert take_back_corrections(lifted, {}).values == take_back_corrections(gateway, {}).values
+
+
+def test_the_presets_budget_for_the_gateway_replaces_ours():
+    gateway = plan_gateway(roles={"gateway": {"values": {"podDisruptionBudget": {"minAvailable": 1}}}})
+    assert gateway.values["podDisruptionBudget"] == {"minAvailable": 1}
+    assert not ambassador.has_budget(gateway)
+
+
+@pytest.mark.parametrize("size", ["production", "small"])
+def test_a_production_besu_node_outlives_its_proxy(size):
+    pod = next(
+        p for name, p in find_pods(make_network("besu", pods={"size": size})).items() if name.endswith("validator-1")
+    )
+    hooks = [one["lifecycle"]["preStop"] for one in pod["spec"]["containers"] if "lifecycle" in one]
+    assert [int(hook["exec"]["command"][1]) for hook in hooks] == ([15, 10] if size == "production" else [])
 
 
 def test_an_affinity_of_the_preset_keeps_the_spread():
@@ -107,3 +148,20 @@ def test_only_production_nodes_delay_their_stop(size, count):
 def test_fast_blocks_shorten_the_wait_for_a_proposer(period, empty_period, timeout):
     additions = build_additions(Besu(type="besu", block_period=period, empty_block_period=empty_period))
     assert additions.get("config", {}).get("qbft", {}).get("requesttimeoutseconds") == timeout
+
+
+@pytest.mark.parametrize("indent", [None, 2])
+def test_only_nodes_of_the_own_namespace_are_dialed_directly(tmp_path, indent):
+    addresses = {
+        "validator-1.east.example.test:15010": "10.96.0.7:30303",
+        "member-bank-1.east.example.test:15011": "[fd00::7]:30303",
+        "validator-10.east.example.test:15012": None,  # in another namespace
+        "validator-1.west.example.test:15010": None,
+        "validator-1.east-example.test:15010": None,
+        "besu-node-validator-1.bank-bes:30303": None,
+    }
+    (tmp_path / "peers").write_text(json.dumps([f"enode://ab@{one}?discport=0" for one in addresses], indent=indent))
+    services = {"BESU_NODE_VALIDATOR_1_SERVICE_HOST": "10.96.0.7", "BESU_NODE_MEMBER_BANK_1_SERVICE_HOST": "fd00::7"}
+    script = read_script(besu.__file__, "direct_peers.sh") + "list_direct_peers peers east.example.test 30303"
+    printed = subprocess.check_output(["sh", "-c", script], cwd=tmp_path, env={**os.environ, **services})
+    assert json.loads(printed) == [f"enode://ab@{new or old}?discport=0" for old, new in addresses.items()]

@@ -10,9 +10,10 @@ from dataclasses import replace
 from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
 from bevel_tui.platforms.ethereum import rpc_interfaces
-from bevel_tui.platforms.ethereum.patch_names import SETTINGS_CHECKSUM
+from bevel_tui.platforms.ethereum.patch_names import DIRECT_PEERS, SETTINGS_CHECKSUM
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
+from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep
 
 RESTART_FOR_SETTINGS = Correction(
@@ -24,6 +25,13 @@ NEEDED_KEYS = Correction(
     is_security=True,
 )
 PROXY_PROBE = Correction("rpc-proxy-probe", "A pod counts as ready although its proxy for JSON-RPC does not listen.")
+QUICK_FAILOVER = Correction(
+    "besu-quick-failover", "A drain, or the loss of a pod of the gateway, can stop the ledger for minutes."
+)
+
+#: Seconds for which a deleted pod keeps working. A budget lets the next node go when the last one is ready, which is before it
+#: has peers and blocks. The proxy stops earlier, so that the node passes on the transactions that it has taken.
+_NODE_DELAY, _PROXY_DELAY = 15, 10
 
 
 def _mount_one_key(volume: str, folder: str, key: str) -> ContainerChange:
@@ -31,7 +39,7 @@ def _mount_one_key(volume: str, folder: str, key: str) -> ContainerChange:
     return ContainerChange(removed_mounts=(volume,), added_mounts=(mount,))
 
 
-def correct_node(network: Network, step: ReleaseStep, *, has_tessera: bool) -> ReleaseStep:
+def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:
     """Return the release of a node that bevel-tui has deployed, with its corrections."""
     besu = f"{step.release}-besu"
     step = mark_correction(RESTART_FOR_SETTINGS, step, replace(step, patches=(*step.patches, SETTINGS_CHECKSUM)))
@@ -44,7 +52,22 @@ def correct_node(network: Network, step: ReleaseStep, *, has_tessera: bool) -> R
     ):  # its pods have no DNS name until they are ready, and may write wherever root can
         return step
     step = mark_correction(PROXY_PROBE, step, correct_containers(step, _probe_proxy(step)))
-    return correct_root(step, (besu, allowlist.CONTAINER))
+    step = correct_root(step, (besu, allowlist.CONTAINER))
+    return mark_correction(QUICK_FAILOVER, step, _shorten_failover(network, step, role))
+
+
+def _shorten_failover(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
+    """The small size is for trials, in which a quick removal counts for more than a drain."""
+    if network.gateway.type != "none":
+        step = replace(step, patches=(*step.patches, DIRECT_PEERS))
+    if network.pod_settings(step.cluster, role).size == "small":
+        return step
+    delays = {
+        f"{step.release}-besu": _NODE_DELAY,
+        allowlist.CONTAINER: _NODE_DELAY,
+        rpc_interfaces.CONTAINER: _PROXY_DELAY,
+    }
+    return correct_containers(step, {name: ContainerChange(stop_delay=seconds) for name, seconds in delays.items()})
 
 
 def _probe_proxy(step: ReleaseStep) -> dict[str, ContainerChange]:

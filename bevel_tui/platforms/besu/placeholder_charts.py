@@ -15,7 +15,7 @@ from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
-from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, SETTINGS_CHECKSUM
+from bevel_tui.platforms.ethereum.patch_names import DIRECT_PEERS, DROP_WS_MAPPING, PEERS_VARIABLE, SETTINGS_CHECKSUM
 from bevel_tui.platforms.ethereum.placeholders import placeholder_charts as ethereum
 from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
     BESU,
@@ -188,9 +188,10 @@ def _cleanup_script(chart: Chart, name: str) -> list[str]:
 
 def _start_script(chart: Chart, name: str) -> list[str]:
     command = "exec /opt/besu/bin/besu --config-file=/etc/besu/config.toml"
+    peers = [f"export {PEERS_VARIABLE}=/tmp/static-nodes.json"] if DIRECT_PEERS in chart.step.patches else []
     if versions.CURRENT_OPTIONS in chart.step.patches:
-        return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", command]
-    return [f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]
+        return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", *peers, command]
+    return [*peers, f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]
 
 
 def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:

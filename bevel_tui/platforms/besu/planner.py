@@ -28,6 +28,7 @@ from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, P
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_PUBLIC_APIS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
+from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import EarlierForm, ObjectRef, Produced, ReleaseStep, Step
 
 __all__ = ["DROP_WS_MAPPING", "behaviours", "manifests", "steps"]
@@ -109,7 +110,8 @@ class _Planner(EthereumPlanner):
         step = super().node(organization, release, needs)
         if organization.state == "existing":
             return step
-        return correct_node(self.network, step, has_tessera=has_tessera(self.network, release))
+        role: Role = "validator" if release.role == "validator" else "member"
+        return correct_node(self.network, step, role, has_tessera=has_tessera(self.network, release))
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
         additions = build_additions(self.besu)

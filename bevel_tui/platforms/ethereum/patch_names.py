@@ -8,3 +8,5 @@ CERTIFICATE_NAMES = "tessera-certificate-names"
 KEYS_ONCE = "besu-keys-once"
 SETTINGS_CHECKSUM = "besu-settings-checksum"
 PEER_RETRY = "besu-peer-retry"
+#: the patch, and the variable that its script sets
+DIRECT_PEERS, PEERS_VARIABLE = "besu-direct-peers", "BESU_STATIC_NODES_FILE"

@@ -12,13 +12,17 @@ from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS, PRIVACY_APIS
 from bevel_tui.platforms.ethereum import rpc_interfaces
-from bevel_tui.platforms.ethereum.patch_names import KEYS_ONCE, PEER_RETRY, SETTINGS_CHECKSUM, STOP_SIGNAL
-from bevel_tui.records.chart_files import (
-    Tree,
-    replace_in,
-    replace_in_templates,
+from bevel_tui.platforms.ethereum.patch_names import (
+    DIRECT_PEERS,
+    KEYS_ONCE,
+    PEER_RETRY,
+    PEERS_VARIABLE,
+    SETTINGS_CHECKSUM,
+    STOP_SIGNAL,
 )
+from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
 from bevel_tui.records.patches import define_patch
+from bevel_tui.records.shell import read_script
 
 _KEY_TOOL = re.compile(
     r"^( *)FOLDER_PATH=\$\(quorum-genesis-tool (?:.*\\\n)+.*\n(?:.*\n){0,2}?.*nodekey\.pub > /tmp/enode\n", re.MULTILINE
@@ -166,3 +170,17 @@ def add_settings_checksum(tree: Tree) -> Tree:
     checksum = f'{{{{ include (print $.Template.BasePath "/{Path(_CONFIG).name}") . | sha256sum }}}}'
     annotation = rf"\1checksum/config: {checksum}\n\g<0>"
     return replace_in(tree, _NODE, r"^( +)prometheus\.io/scrape: ", annotation, what="the annotations of the pod")
+
+
+@define_patch(DIRECT_PEERS, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS))
+def dial_own_nodes_directly(tree: Tree) -> Tree:
+    """Keep the links within a namespace off the gateway, whose lost pod would stop the consensus for a minute or two.
+
+    The ConfigMap keeps the public names, because other organizations copy it. [besu-node/templates/node-statefulset.yaml]
+    """
+    script = read_script(besu.__file__, "direct_peers.sh") + (
+        'list_direct_peers /config/static/static-nodes.json "{{ .Values.global.proxy.externalUrlSuffix }}" '
+        "{{ .Values.node.besu.p2p.port }} >/tmp/static-nodes.json &&\n"
+        f"  export {PEERS_VARIABLE}=/tmp/static-nodes.json\n"
+    )
+    return _replace_if_found(tree, _NODE, r"^( +)exec(?= /opt/besu/|$)", indent(script, r"\g<1>") + r"\g<0>")

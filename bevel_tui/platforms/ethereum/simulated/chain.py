@@ -20,6 +20,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.simulated.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
+from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
 from bevel_tui.platforms.ethereum.simulated import accounts, managers, transactions
 from bevel_tui.platforms.ethereum.simulated.programs import NodeKey, key_of, parse_integer, validators_of
@@ -392,6 +393,8 @@ class Ledger:
             match = _ENODE.match(entry)
             if match and match[1].lower() == other.key.public:
                 host, port = match[2], int(match[3])
+                if _dials_directly(node, other) and not host.startswith("besu-node-"):
+                    host, port = f"besu-node-{host.partition('.')[0]}.{namespace}", 30303
                 # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
                 addresses = (
                     addresses_by_host[host]
@@ -417,6 +420,12 @@ class Ledger:
             if component is not None and (component.site is site or not InsideFaults(site).path(f"{address}:{port}")):
                 return component
         return None
+
+
+def _dials_directly(node: Node, other: Node) -> bool:
+    """Whether the start script of `node` has replaced the public name of `other` with its Service."""
+    is_beside = node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
+    return is_beside and any(PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ()))
 
 
 def _is_admitted(node: Node, peer: Node) -> bool:
