@@ -293,7 +293,7 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     elif line is not None and (line.status == "failed" or (line.status, verdict.answer) == ("warning", "yes")):
         has_lost_node = any(state.state == "down" for state in verdict.nodes)
         was_refused = any(check.id == TRANSACTION and check.status == "failed" for check in snapshot.checks)
-        survives = verdict.answer == "yes" and has_lost_node and not was_refused
+        survives = (line.status, verdict.answer) == ("failed", "yes") and has_lost_node and not was_refused
         changes["summary"] = f"{verdict.sentence}; {line.summary}" if survives else line.summary
     elif verdict.answer != "yes":
         changes["status"] = "skipped" if base.status == "ok" else base.status
