@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Any
 
-from bevel_tui.gateways.ambassador import prepare_for_drain
 from bevel_tui.network.fatal_losses import has_second_server
 from bevel_tui.plan.node_failure import add_second_server, spread_pods
 from bevel_tui.plan.stated_values import add_stated_values
@@ -107,6 +106,8 @@ def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role, k
     if role == "chaincode":
         return add_second_server(step, is_small=not has_second_server(network, step.cluster))
     if is_replicated_gateway:
+        from bevel_tui.gateways.ambassador import prepare_for_drain  # the planner loads only the gateway in use
+
         with_budget = is_enabled(network, step.cluster, "disruption_budget")
         return prepare_for_drain(step, network.pod_settings(step.cluster, role), with_budget=with_budget)
     return step
