@@ -34,6 +34,7 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
         await pilot.press("ctrl+n")  # too early
         await see("Demo 1/4", "simulated", "◐")
         await pilot.press("ctrl+c")
+        await pilot.pause()
         assert "keep nothing" in picture(app)
         await pilot.press("k")
         await see("Demo 2/4", "a transaction sent in east")
