@@ -50,7 +50,10 @@ class Kubelet:
             self.world.identities_shown.pop(uid, None)
             if task is not None:
                 self.world.running.pop((self.site.name, pod["metadata"]["namespace"], pod["metadata"]["name"]), None)
-            if task is not None:
+            if task is not None and task.get_name() == "stop":
+                # A real API server deletes in two writes. It keeps the pod if its client hangs up after the first.
+                task.add_done_callback(lambda _: self._runs.pop(uid, None))
+            elif task is not None:
                 del self._runs[uid]
                 task.cancel()
         elif pod["metadata"].get("deletionTimestamp"):
