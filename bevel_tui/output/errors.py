@@ -12,11 +12,9 @@ from bevel_tui.records.errors import BevelError
 
 def show(error: BevelError, stream: TextIO | None = None, *, colour: str = "auto", is_warning: bool = False) -> None:
     """Print the error. The caller sets the exit code."""
+    from bevel_tui.views.problems import from_error
+
     target = stream if stream is not None else sys.stderr
     paper = Paper(target, wants_colour(colour, target, os.environ))
-    heading = ("warning", "bold yellow") if is_warning else (f"error [{error.code}]", "bold red")
-    paper.line(heading, f": {error.message}")
-    for detail in error.details:
-        paper.line(f"  - {detail}")
-    if error.remedy:
-        paper.line(f"  remedy: {error.remedy}")
+    heading = ("warning: ", "yellow") if is_warning else (f"error [{error.code}]: ", "bold red")
+    paper.problem(from_error(error), heading=heading)

@@ -16,6 +16,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, TextIO
 
+from bevel_tui.records.problem import Problem
 from bevel_tui.views.state_labels import Span, clean
 
 
@@ -76,12 +77,18 @@ class Paper:
         if not self.width or len(text) <= self.width or _COMMAND.search(text):
             self.raw("".join(self._span(span) for span in spans))
             return
-        from bevel_tui.views.run_panels import wrap
-        from bevel_tui.views.text_width import Canvas
+        from bevel_tui.views.text_width import Canvas, wrap
 
         indent = len(text) - len(text.lstrip()) + 2 if hang is None else hang
         for piece in wrap(Canvas(self.width - 1), *spans, hang=indent):
             self.raw("".join(self._span(span) for span in piece))
+
+    def problem(self, problem: Problem, *, evidence: bool = True, heading: Span | None = None, indent: int = 0) -> None:
+        """Write a problem. `heading` replaces its sign and its code."""
+        from bevel_tui.views.problems import list_paragraphs
+
+        for paragraph in list_paragraphs(problem, unicode=self.unicode, evidence=evidence, heading=heading):
+            self.line(" " * indent, *paragraph.spans, hang=indent + paragraph.hang)
 
     def raw(self, text: str) -> None:
         """Write a line without cleaning it, such as JSON."""

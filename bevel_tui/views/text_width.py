@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import re
+import textwrap
 from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
 
 from bevel_tui.views.state_labels import Line, Span, clean
+
+#: a word of a shell command; it may contain quoted spaces
+_WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,3 +53,53 @@ class Canvas:
     def arrow(self) -> str:
         """The arrow between steps of a path."""
         return " → " if self.unicode else " -> "
+
+
+def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
+    """The spans as lines that fit the canvas. Continuation lines are indented by `hang` cells."""
+    clean_spans = [(clean(s), "") if isinstance(s, str) else (clean(s[0]), s[1]) for s in spans]
+    full_text = "".join(text for text, _ in clean_spans)
+    if len(full_text) <= canvas.width and full_text.isascii():
+        return [tuple(span for span in clean_spans if span[0])]
+    pieces = textwrap.wrap(
+        full_text,
+        max(hang + 10, canvas.width),
+        subsequent_indent=" " * hang,
+        drop_whitespace=True,
+        replace_whitespace=False,
+        break_on_hyphens=False,
+    ) or [""]
+    return _restore_styles(full_text, pieces, clean_spans, hang)
+
+
+def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
+    """A shell command. Long commands continue after a backslash, so that they can be pasted."""
+    shell_words, lines, line = _WORD.findall(clean(text)), [], ""
+    for word_ in shell_words:
+        longer = f"{line} {word_}" if line else word_
+        if line and indent + len(longer) + 2 > canvas.width:
+            lines.append(f"{line} \\")
+            line = f"  {word_}"
+        else:
+            line = longer
+    return [((" " * indent, ""), (piece, "cyan")) for piece in (*lines, line)]
+
+
+def _restore_styles(whole: str, pieces: list[str], given: list[tuple[str, str]], hang: int) -> list[Line]:
+    """Apply the styles of the characters to the wrapped lines."""
+    styles = [kind for text, kind in given for _ in text]
+    lines: list[Line] = []
+    position = 0
+    for number, piece in enumerate(pieces):
+        indent, text = ("", piece) if not number else (" " * hang, piece[hang:])
+        start = whole.find(text, position)
+        start = position if start < 0 else start
+        position = start + len(text)
+        spans: list[Span] = [(indent, "")] if indent else []
+        for character, kind in zip(text, styles[start:position], strict=False):
+            if spans and spans[-1][1] == kind:
+                spans[-1] = (spans[-1][0] + character, kind)
+            else:
+                spans.append((character, kind))
+        lines.append(tuple(spans))
+    return lines

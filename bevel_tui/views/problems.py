@@ -1,0 +1,130 @@
+"""The one layout of a problem: the cause first, then who has it, the remedy, and the evidence.
+
+Screens, terminals and reports all start from `list_paragraphs`, so a problem reads the same everywhere. The
+``from_...`` functions convert the released types.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from bevel_tui.records.problem import Problem
+from bevel_tui.views.state_labels import Line, Span, few, glyph, style
+from bevel_tui.views.text_width import Canvas, command, wrap
+
+if TYPE_CHECKING:
+    from bevel_tui.records.checks import CheckResult
+    from bevel_tui.records.errors import BevelError
+    from bevel_tui.records.events import RunFinished
+    from bevel_tui.records.findings import Finding
+
+_EFFECTS = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
+#: the most places that are named; the others are counted
+_NAMED_PLACES = 6
+
+
+class Paragraph(NamedTuple):
+    """A line before it is wrapped. `hang` indents its continuation."""
+
+    spans: Line
+    hang: int
+    is_command: bool = False
+
+
+def from_error(error: BevelError) -> Problem:
+    """The problem that an error reports."""
+    return Problem(error.message, error.remedy, code=str(error.code), details=error.details)
+
+
+def from_finding(finding: Finding, place: str | None = None) -> Problem:
+    """The problem that a finding reports. `place` replaces the name of its Kubernetes object."""
+    from bevel_tui.diagnosis.short_findings import list_new_evidence, split_cause
+    from bevel_tui.views.finding_subject import name_subject
+
+    if place is None:
+        place = f"{'/'.join(filter(None, (finding.cluster, finding.namespace)))} {name_subject(finding)}"
+    cause, *details = split_cause(finding)
+    return Problem(
+        cause,
+        finding.remedy,
+        code=finding.code,
+        severity=finding.severity,
+        places=(place,) if place else (),
+        details=tuple(details),
+        evidence=tuple(list_new_evidence(finding)),
+        command=finding.command or "",
+        effect=finding.effect or "",
+        is_final=finding.terminal,
+    )
+
+
+def from_check(check: CheckResult) -> Problem:
+    """The problem of a check that has failed or warns."""
+    return Problem(
+        check.summary,
+        check.remedy or "",
+        code=check.code or "",
+        severity="error" if check.status == "failed" else "warning",
+        places=() if check.target in check.summary else (check.target,),
+        evidence=check.evidence,
+        command=check.command or "",
+    )
+
+
+def from_run(finished: RunFinished) -> Problem:
+    """The error that has ended a run."""
+    cause, *details = (finished.error or "").splitlines() or [""]
+    return Problem(cause, finished.remedy or "", code=finished.code or "", details=tuple(details))
+
+
+def merge_equal(problems: Iterable[Problem]) -> list[Problem]:
+    """One problem for each cause and remedy, with the places of all. Evidence and command are those of the first."""
+    merged: dict[tuple[str, str, str], Problem] = {}
+    for problem in problems:
+        key = (problem.code, problem.cause, problem.remedy)
+        first = merged.get(key, problem)
+        merged[key] = replace(first, places=tuple(dict.fromkeys((*first.places, *problem.places))))
+    return list(merged.values())
+
+
+def list_paragraphs(
+    problem: Problem, *, unicode: bool = True, evidence: bool = True, heading: Span | None = None
+) -> list[Paragraph]:
+    """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
+    if heading is None:
+        sign = (f"{glyph(problem.severity, unicode=unicode)} ", style(problem.severity))
+        code = (f"  [{problem.code}]" if problem.code else "", "dim")
+        paragraphs = [Paragraph((sign, (problem.cause, "bold"), code), 2)]
+    else:
+        paragraphs = [Paragraph((heading, (problem.cause, "")), 2)]
+    paragraphs += [Paragraph((("  - ", "dim"), (detail, "")), 4) for detail in problem.details]
+    if problem.places:
+        paragraphs.append(Paragraph((("  where:  ", "dim"), (few(problem.places, _NAMED_PLACES), "")), 10))
+    label = f"  remedy{_EFFECTS.get(problem.effect, '')}: "
+    for line in problem.remedy.splitlines():
+        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), 10))
+        label = " " * 10
+    if problem.command and problem.command not in problem.remedy:
+        paragraphs.append(Paragraph((("    $ ", "dim"), (problem.command, "cyan")), 6, is_command=True))
+    if evidence:
+        paragraphs += [Paragraph(((f"  | {fact}", "dim"),), 4) for fact in problem.evidence]
+    return paragraphs
+
+
+def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> list[Line]:
+    """The lines of a problem for a screen. They are wrapped and never cut, because a remedy must stay complete."""
+    lines: list[Line] = []
+    for paragraph in list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence):
+        if paragraph.is_command:
+            lines += command(canvas, problem.command, indent=4)
+        else:
+            lines += wrap(canvas, *paragraph.spans, hang=paragraph.hang)
+    return lines
+
+
+def format_problem(problem: Problem, *, evidence: bool = False) -> str:
+    """A problem as plain text without a sign, for dialogs, notifications and files."""
+    paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""))
+    return "\n".join("".join(text for text, _ in paragraph.spans) for paragraph in paragraphs)

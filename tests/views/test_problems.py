@@ -1,0 +1,31 @@
+import io
+
+from bevel_tui.output.errors import show
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.problem import Problem
+from bevel_tui.views.problems import draw_problem, format_problem, merge_equal
+from bevel_tui.views.text_width import Canvas
+
+
+def test_equal_causes_become_one_problem_with_all_places():
+    problems = [Problem("No image.", "Push it.", places=(name,)) for name in ("a", "b", "a")]
+    merged = merge_equal([*problems, Problem("No room.", "Add a node.")])
+    assert [(problem.cause, problem.places) for problem in merged] == [("No image.", ("a", "b")), ("No room.", ())]
+
+
+def test_a_narrow_screen_loses_no_word_of_a_problem():
+    problem = Problem("cause " * 20, "remedy " * 20, command="kubectl get pods " + "--flag " * 12)
+    lines = ["".join(text for text, _ in line) for line in draw_problem(problem, Canvas(40))]
+    assert max(map(len, lines)) <= 40
+    assert [" ".join(lines).split().count(word) for word in ("cause", "remedy", "--flag")] == [20, 20, 12]
+
+
+def test_a_command_in_the_remedy_is_not_repeated():
+    problem = Problem("Stopped.", "Run bevel-tui deploy.", command="bevel-tui deploy")
+    assert format_problem(problem).count("bevel-tui deploy") == 1
+
+
+def test_an_error_keeps_its_released_layout():
+    stream = io.StringIO()
+    show(BevelError(Code.USAGE, "Wrong.", remedy="Mend it.", details=("one",)), stream)
+    assert stream.getvalue() == f"error [{Code.USAGE}]: Wrong.\n  - one\n  remedy: Mend it.\n"
