@@ -98,10 +98,15 @@ def ledger_line(paper: Paper, results: Sequence[CheckResult]) -> None:
         paper.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
 
 
-def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, str]]:
+def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, Any]]:
     """The verdicts for a JSON document. `takes_transactions` is yes, no or unknown."""
     return [
-        {"network": line.target, "takes_transactions": line.facts.get("answer", "unknown"), "summary": line.summary}
+        {
+            "network": line.target,
+            "takes_transactions": line.facts.get("answer", "unknown"),
+            "summary": line.summary,
+            "not_from": line.facts.get("not-from", "").split(),
+        }
         for line in lines
     ]
 

@@ -45,6 +45,8 @@ class PlannedStep(BaseModel):
     estimate: float = 0.0
     #: whether the release runs a node or another service of the ledger that has an endpoint
     is_node: bool = False
+    #: whether the clusters had the step's result before this run, such as an installed release
+    existed: bool = False
 
 
 class RunStarted(Event):

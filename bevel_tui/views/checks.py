@@ -40,8 +40,11 @@ def ledger(results: Iterable[CheckResult]) -> CheckResult | None:
 
 
 def choose_ledger_state(line: CheckResult) -> str:
-    """The state whose sign stands before the line about a ledger."""
-    return "unknown" if line.facts.get("answer") == "unknown" and line.status != "failed" else line.status
+    """The state for the sign before the Ledger line. It follows the answer; `status` only decides the exit code."""
+    answer = line.facts.get("answer")
+    if answer == "yes":
+        return "ok" if line.status == "ok" else "warning"
+    return {"no": "failed", "unknown": "unknown"}.get(answer or "", line.status)
 
 
 def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:

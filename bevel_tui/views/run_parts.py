@@ -67,6 +67,7 @@ class StepView:
     needs: tuple[str, ...] = ()
     estimate: float = 0.0
     is_node: bool = False
+    existed: bool = False
     state: StepState = "planned"
     started: float | None = None
     finished: float | None = None
