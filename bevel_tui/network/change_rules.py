@@ -14,6 +14,7 @@ from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.gateway_moves import is_gateway_move, list_gateway_effects
 from bevel_tui.network.history import Past
+from bevel_tui.network.membership import list_membership_effects
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.registry import platform
@@ -79,13 +80,17 @@ def list_effects(past: Past, wanted: Network) -> tuple[Effect, ...]:
     if any(effect.path == "platform.type" for effect in fixed):
         return fixed
     rules = platform(wanted.platform.type).change_rules()
-    return (
+    effects = (
         *fixed,
         *_find_moves(past, wanted),
         *(rules.list_effects(past, wanted) if rules else ()),
         *list_access_effects(past, wanted),
         *list_gateway_effects(past, wanted),
     )
+    if any(effect.kind in {"found", "never"} for effect in effects):  # this ledger ends, or nothing changes
+        return effects
+    moved = {effect.name for effect in effects if effect.kind == "move"}
+    return (*effects, *list_membership_effects(past, wanted, moved))
 
 
 def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:

@@ -129,6 +129,8 @@ def test_indexes_reach_the_package_also_from_a_record(tmp_path: Path) -> None:
             "go mod vendor",
         ),
         ({"package.json": "{}"}, "fabric-shim"),
+        ({"package.json": '{"main": "cc.js", "dependencies": {"fabric-shim": "2"}}', "cc.js": ""}, "shim.server"),
+        ({"package.json": '{"dependencies": {"fabric-shim": "2"}}', "cc.js": "require('fabric-contract-api')"}, "main"),
         ({"package.json": '{"dependencies": {"fabric-shim": "2", "model": "file:../model"}}'}, "npm pack"),
         ({**GO, f"{COUCHDB}/indexes/size.json": "{"}, "size.json"),
         ({**GO, f"{COUCHDB}/size.json": INDEX}, "indexes/NAME.json"),
@@ -154,7 +156,13 @@ def test_a_link_out_of_the_folder_is_refused(tmp_path: Path) -> None:
             {"go.mod": "", "cmd/main.go": "package main\n"},
             "GOARCH=arm64 GOTOOLCHAIN=auto go build -trimpath -o /chaincode ./cmd",
         ),
-        ({"package.json": '{"dependencies": {"fabric-shim": "2"}}', "package-lock.json": ""}, "npm ci"),
+        (
+            {
+                "package.json": '{"main": "a.js", "dependencies": {"fabric-shim": "2", "fabric-contract-api": "2"}}',
+                "package-lock.json": "",
+            },
+            "npm ci",
+        ),
         ({"pom.xml": ""}, "mvn "),
         ({"build.gradle.kts": ""}, "shadowJar"),
         ({"build.gradle": "", f"{WRAPPER}.properties": "distributionUrl=a/gradle-6.5.1-bin.zip"}, "gradle:6.5.1-jdk11"),

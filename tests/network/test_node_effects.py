@@ -91,3 +91,7 @@ def test_the_pod_settles_what_may_have_begun(pod, expected):
 @pytest.mark.parametrize("text", ["", "[]", '{"opened": 1}', '{"opened": [["a"]], "possible": []}'])
 def test_a_damaged_mark_counts_as_unknown(text):
     assert read_mark({"metadata": {"annotations": {ANNOTATION: text}}}, None) is None
+
+
+def test_the_gravest_of_several_downgrades_counts():
+    assert judge(f"{BESU}:24.5.1", [f"{BESU}:24.9.1", f"{BESU}:26.10.2"]) == [REFUSED]

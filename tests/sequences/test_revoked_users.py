@@ -140,3 +140,16 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     write_users(operator, BOB)
     await succeed(operator)
     assert (await api.invoke_contract(operator.network, ContractCall(organization="beta", user="bob"))).block
+
+
+@told("fabric", 1)
+async def test_a_deviating_user_is_not_revoked_without_consent(operator: Operator) -> None:
+    write_users(operator, BOB)
+    await succeed(operator)
+    ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
+    without_attributes = issue_certificate(make_subject("", "alice@beta-net", "client"), [], *ca)[0]
+    values = f"--from-literal=keystore=key '--from-literal=signcerts={without_attributes.decode()}'"
+    await succeed(operator, f"kubectl --context east -n beta-net create secret generic alice-msp {values}")
+    write_users(operator, BOB, ALICE)
+    await operator.deploy()
+    assert not list_refusing(operator, without_attributes)

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.image_build import ImageBuild
     from bevel_tui.platforms.common.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.log_pattern import LogPattern
+    from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import Installed, Past
@@ -36,6 +37,7 @@ Part = Literal[
     "planner",
     "changes",
     "change_rules",
+    "members",
     "history",
     "simulation",
     "simulated_services",
@@ -98,6 +100,14 @@ class ChangeRules(Protocol):
 
     def bound(self, past: Past, organization: str) -> str | None:
         """The reason why an organization outside the genesis cannot move to another place. None: it can."""
+        ...
+
+
+class Members(Protocol):
+    """Module `members`: the lists of members that the ledger keeps itself. Pure."""
+
+    def list_memberships(self, past: Past, wanted: Network) -> Iterator[Membership]:
+        """Each list that the ledger has on its way from `past` to `wanted`."""
         ...
 
 

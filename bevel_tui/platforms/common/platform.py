@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.log_pattern import LogPattern
+    from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.module_protocols import (
         Adoption,
         Certificates,
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
         LedgerChecks,
         LedgerReader,
         LogPatterns,
+        Members,
         Part,
         Planner,
         Rules,
@@ -189,6 +191,11 @@ class Platform(PlatformNaming):
     def change_rules(self) -> ChangeRules | None:
         """Module `change_rules`, if the platform has one."""
         return cast("ChangeRules | None", self._load_optional("change_rules"))
+
+    def list_memberships(self, past: Past, wanted: Network) -> Iterable[Membership]:
+        """The ledger's own lists of members; see `Members`. Read them with `network.membership`."""
+        module = cast("Members | None", self._load_optional("members"))
+        return () if module is None else module.list_memberships(past, wanted)
 
     def connection(self) -> Connection | None:
         """Module `connection`, if the platform has one."""

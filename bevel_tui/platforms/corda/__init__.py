@@ -38,6 +38,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.corda.names",
         "adoption": "bevel_tui.platforms.corda.adoption",
         "rules": "bevel_tui.platforms.corda.rules",
+        "members": "bevel_tui.platforms.corda.members",
         "change_rules": "bevel_tui.platforms.corda.change_rules",
         "simulation": "bevel_tui.platforms.corda.simulated.programs",
         "planner": "bevel_tui.platforms.corda.planner",

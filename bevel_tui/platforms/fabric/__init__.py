@@ -75,6 +75,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.fabric.names",
         "adoption": "bevel_tui.platforms.fabric.adoption",
         "rules": "bevel_tui.platforms.fabric.rules",
+        "members": "bevel_tui.platforms.fabric.members",
         "change_rules": "bevel_tui.platforms.fabric.change_rules",
         "simulation": "bevel_tui.platforms.fabric.simulated.programs",
         "connection": "bevel_tui.platforms.fabric.connection",

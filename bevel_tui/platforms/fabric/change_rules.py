@@ -35,7 +35,6 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     yield from _check_orderer_counts(past, facts, wanted)
     for channel in channels(wanted):
         if channel.name in facts.participants:
-            yield from _check_raft_majority(past, facts, planned, wanted, channel.name)
             yield from _check_member_keys(past, facts.list_members(channel.name), channel.name, channel.participants)
         elif has_system_channel(wanted):
             yield from _check_consortium(past, channel.name, channel.participants)
@@ -115,22 +114,6 @@ def _check_orderer_counts(past: Past, facts: Channels, wanted: Network) -> Itera
                 else "the configuration of every channel lists the organizations that run orderers; you can change "
                 "the number of their orderers, or remove such an organization from the preset",
             )
-
-
-def _check_raft_majority(
-    past: Past, facts: Channels, planned: Channels, wanted: Network, channel: str
-) -> Iterator[Effect]:
-    """More than half of the consenters must run, for the updates and after them."""
-    for ledger, network in ((facts, past.add_leaving(wanted)), (planned, wanted)):
-        consenters, names = ledger.list_consenters(channel), {one.name for one in network.organizations}
-        running = sum(find_owner(orderer) in names for orderer in consenters)
-        if 0 < running < majority(consenters):
-            reason = (
-                f"{running} of {len(consenters)} orderers are not a majority, so {channel} would no longer accept "
-                "transactions; first reduce the number of orderers in the organization that is leaving, then deploy"
-            )
-            yield _make_refusal(channel, "too-few-consenters", f"{len(consenters)} orderers", str(running), reason)
-            return
 
 
 def _check_member_keys(past: Past, members: Sequence[str], channel: str, wanted: Sequence[str]) -> Iterator[Effect]:

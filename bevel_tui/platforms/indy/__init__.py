@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from bevel_tui.platforms.common.platform import Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus
 from bevel_tui.platforms.common.volumes import Volume
-from bevel_tui.platforms.indy.settings import Indy, IndyRoles
+from bevel_tui.platforms.indy.settings import Indy, IndyRoles, count_needed_stewards
 
 
 def _derive_secret(name: str, secrets: Mapping[str, Mapping[str, bytes]]) -> Mapping[str, str] | None:
@@ -39,7 +39,7 @@ PLATFORM = Platform(
     genesis_objects=lambda network: ("ptg",),
     derived_secrets=_derive_secret,
     listed_roles=frozenset({"steward"}),
-    list_services=lambda network, nodes: [build_consensus(nodes, "steward", lambda total: total - (total - 1) // 3)],
+    list_services=lambda network, nodes: [build_consensus(nodes, "steward", count_needed_stewards)],
     proposed_nodes=lambda index, count: {
         "trustee": index == 0,
         "endorser": index == min(1, count - 1),
@@ -54,6 +54,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.indy.names",
         "adoption": "bevel_tui.platforms.indy.adoption",
         "rules": "bevel_tui.platforms.indy.rules",
+        "members": "bevel_tui.platforms.indy.members",
         "change_rules": "bevel_tui.platforms.indy.change_rules",
         "simulation": "bevel_tui.platforms.indy.simulated.programs",
         "simulated_services": "bevel_tui.platforms.indy.simulated.services",

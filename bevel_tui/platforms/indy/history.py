@@ -12,11 +12,18 @@ from collections.abc import Mapping
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Installed, Past
 from bevel_tui.platforms.common.shared_names import given_ports
+from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import p2p_ports, p2p_range
 from bevel_tui.records.network import Network
 
 #: entry of the ConfigMap; earlier versions do not write it
 _KEY = "pool-ports.json"
+
+
+def list_ports(past: Past) -> PortMap:
+    """The first port of each node that the pool may list now, by (cluster, namespace, release)."""
+    # an earlier version stored no ports: it assigned them by position, and the genesis has the first ones
+    return dict(past.ledger or {**p2p_ports(past.applied), **p2p_ports(past.founding)})
 
 
 def after(past: Past, network: Network) -> PortMap:
@@ -25,8 +32,7 @@ def after(past: Past, network: Network) -> PortMap:
     New nodes get the lowest free ports. As in `names_and_ports.p2p_ports`, ports continue past the end of a range that is too
     short.
     """
-    # an earlier version stored no ports: it assigned them by position, and the genesis has the first ones
-    ports = dict(past.ledger or {**p2p_ports(past.applied), **p2p_ports(past.founding)})
+    ports = list_ports(past)
     preserved_ports = given_ports(network)
     low = p2p_range(network).start
     for node in p2p_ports(network):
@@ -43,8 +49,14 @@ def after(past: Past, network: Network) -> PortMap:
 
 
 def settle(past: Past, releases: Mapping[str, Installed]) -> object:
-    """A port stays reserved, whether or not its node has started."""
-    return past.ledger
+    """Forget the nodes that a failed run has never installed. Other operators would not, so with them, all count."""
+    if past.completed is None or not all(organization.managed for organization in past.applied.organizations):
+        return past.ledger
+    added = p2p_ports(past.applied).keys() - p2p_ports(past.completed).keys() - p2p_ports(past.founding).keys()
+    absent = {step_id for step_id, release in releases.items() if release.progress == "absent"}
+    return {
+        node: port for node, port in list_ports(past).items() if not (node in added and release_id(*node) in absent)
+    }
 
 
 def grew(past: Past) -> bool:

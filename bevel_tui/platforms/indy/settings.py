@@ -34,3 +34,8 @@ class IndyRoles(Model):
             "stewards tolerates the failure of one steward."
         ),
     )
+
+
+def count_needed_stewards(total: int) -> int:
+    """The quorum of a pool. One of 3f + 1 nodes tolerates f failures."""
+    return total - (total - 1) // 3

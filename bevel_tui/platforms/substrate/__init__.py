@@ -6,7 +6,7 @@ from bevel_tui.platforms.common.platform import Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import Volume
 from bevel_tui.platforms.substrate.genesis import refusal
-from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles
+from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles, count_needed_validators
 
 PLATFORM = Platform(
     name="substrate",
@@ -22,7 +22,7 @@ PLATFORM = Platform(
     namespace_suffix="subs",
     storage_alias="substrate-storage",
     list_services=lambda network, nodes: [
-        build_consensus(nodes, "validator", lambda total: 2 * total // 3 + 1),  # GRANDPA finalizes with that many
+        build_consensus(nodes, "validator", count_needed_validators),
         *list_access_services(nodes, "member"),
     ],
     proposed_nodes=lambda index, count: {
@@ -41,6 +41,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.substrate.names",
         "adoption": "bevel_tui.platforms.substrate.adoption",
         "rules": "bevel_tui.platforms.substrate.rules",
+        "members": "bevel_tui.platforms.substrate.members",
         "change_rules": "bevel_tui.platforms.substrate.change_rules",
         "simulation": "bevel_tui.platforms.substrate.simulated.programs",
         "planner": "bevel_tui.platforms.substrate.planner",

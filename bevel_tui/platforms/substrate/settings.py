@@ -39,3 +39,8 @@ class SubstrateRoles(Model):
         0,
         description="Number of IPFS nodes, which store files. These nodes connect to the organization's first member node.",
     )
+
+
+def count_needed_validators(total: int) -> int:
+    """The number of validators with which GRANDPA finalizes blocks."""
+    return 2 * total // 3 + 1

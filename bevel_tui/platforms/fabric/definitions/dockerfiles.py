@@ -131,6 +131,7 @@ def _build_node(files: Mapping[str, bytes]) -> list[str]:
     ):
         if _is_outside(folder):
             raise ValueError(f"package.json depends on {folder}, outside the folder; add it with `npm pack`")
+    _refuse_code_without_contracts(files)
     is_locked = "package-lock.json" in files or "npm-shrinkwrap.json" in files
     server = 'exec node_modules/.bin/fabric-chaincode-node server --chaincode-address="$CHAINCODE_SERVER_ADDRESS" --chaincode-id="$CHAINCODE_ID"'
     return [
@@ -141,6 +142,19 @@ def _build_node(files: Mapping[str, bytes]) -> list[str]:
         _USER,
         f"ENTRYPOINT {json.dumps(['/bin/sh', '-c', server])}",
     ]
+
+
+def _refuse_code_without_contracts(files: Mapping[str, bytes]) -> None:
+    """Raises ValueError unless `fabric-chaincode-node server` finds contracts. It loads them from the entry `main`."""
+    own_code = [
+        content
+        for path, content in files.items()
+        if path.endswith((".js", ".cjs", ".mjs", ".ts")) and not path.startswith("node_modules/")
+    ]
+    if not any(b"fabric-contract-api" in content for content in (files["package.json"], *own_code)):
+        raise ValueError("it does not use fabric-contract-api; use that, or add a Dockerfile that starts shim.server")
+    if not re.search(rb'"main"\s*:', files["package.json"]):
+        raise ValueError("package.json has no entry `main`; set it to the file that exports the contracts")
 
 
 def _build_java(compiler: str, command: str, output: str) -> list[str]:

@@ -1,0 +1,37 @@
+"""The nodes that an Indy pool lists. Pure.
+
+The pool counts a node until its steward or a trustee demotes it, and Bevel has no chart for that transaction.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.common.membership import Member, Membership
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.indy import history
+from bevel_tui.platforms.indy.settings import count_needed_stewards
+from bevel_tui.records.network import Network
+
+_ADVICE = "add stewards first, or let a trustee demote these nodes (a NODE transaction with empty `services`) before you consent"
+
+
+def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
+    """Every steward that has joined, and those that join now. Keys stay as long as their organization does."""
+    owners = {
+        (owner.cluster, namespace_of(network, owner), release.name): owner.name
+        for network in (past.founding, past.deployed, past.applied, wanted)
+        for owner, release in names_and_ports.nodes(network)
+    }
+    listed = history.list_ports(past)
+    with_keys = {*past.joined, *(owner.name for one in (past.deployed, past.applied) for owner in one.organizations)}
+    members: dict[tuple[str, str], Member] = {}
+    for place in history.after(past, wanted):
+        owner = owners.get(place) or place[2].rpartition("-steward-")[0]
+        members.setdefault(
+            (owner, place[2]), Member(owner, place[2], has_key=owner in with_keys or place not in listed)
+        )
+    needed = count_needed_stewards(len(members))
+    yield Membership(service="the pool", role="steward", members=tuple(members.values()), needed=needed, advice=_ADVICE)
