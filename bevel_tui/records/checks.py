@@ -44,3 +44,19 @@ class CheckResult(BaseModel):
     duration: float = 0.0
     phases: dict[str, float] = {}
     vantage: str = "here"
+
+
+#: the start of a key in the `facts` of a ``cluster-path`` result; the host name follows. The value has three words: what
+#: the pod found for DNS, TCP and TLS. ``ok`` is a success, ``-`` was not tested, any other word names a failure
+HOST_FACT = "host "
+_DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
+
+
+def split_target(target: str) -> tuple[str, int | None]:
+    """The host and the port of a check's target, which is a host, ``host:port`` or a URL."""
+    scheme, _, address = target.rpartition("://")
+    address = address.partition("/")[0]
+    host, _, port = address.rpartition(":")
+    if port.isdecimal() and not host.endswith(":"):
+        return host.strip("[]"), int(port)
+    return address.strip("[]"), _DEFAULT_PORTS.get(scheme)

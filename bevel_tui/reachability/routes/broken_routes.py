@@ -79,7 +79,8 @@ class Judge:
     def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> Verdict:
         for route in routes:
             if route.backend is not None and self._is_planned_backend(route.backend, planned):
-                return Verdict("ok", f"{route.words} points to {planned}", _route_lines(routes))
+                facts = {"backend": endpoint.service}  # the target of the check route-backend
+                return Verdict("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
         first = routes[0]
         summary = f"{first.words} points to {first.backend or 'nothing'}, but the plan specifies {planned}"
         return _failed_verdict("route-elsewhere", summary, _route_lines(routes), _redeploy_remedy(endpoint), run)

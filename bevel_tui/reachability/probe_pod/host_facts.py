@@ -1,0 +1,47 @@
+"""What a probe pod found for each host name, as facts of its result. The reachability table shows them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, Question, Sight
+from bevel_tui.records.checks import HOST_FACT
+
+
+def describe_hosts(
+    questions: Iterable[Question],
+    log: Sight,
+    ports: Mapping[str, Collection[int]],
+    certificates: Mapping[tuple[str, int], str],
+) -> dict[str, str]:
+    """One `HOST_FACT` for each host. `ports` and `certificates` are those that this machine has found."""
+    # a pod opens each port of a gateway once, so the hosts behind it share that result
+    connections = {(address, port): word for (_, port, address), word in log.tcp.items()}
+    facts = {}
+    for host in (question.host for question in questions):
+        addresses = log.names.get(host)
+        dns = "ok" if addresses else "unanswered" if addresses is None else "missing"
+        tcp = _summarize(
+            connections[address, port].replace("open", "ok")
+            for address in addresses or ()
+            for port in ports.get(host, ())
+            if (address, port) in connections
+        )
+        tls = _summarize(
+            _compare_certificate(served, certificates[host, port])
+            for (name, port, _), served in log.tls.items()
+            if name == host and (host, port) in certificates and tcp in ("ok", "-")
+        )
+        facts[HOST_FACT + host] = f"{dns} {tcp} {tls}"
+    return facts
+
+
+def _compare_certificate(served: str | None, expected: str) -> str:
+    if served == expected:
+        return "ok"
+    return {TIMED_OUT: "timeout", None: "closed"}.get(served, "other")
+
+
+def _summarize(words: Iterable[str]) -> str:
+    """The first failure; else ``ok``, or ``-`` without any word."""
+    return min(words, key=lambda word: word == "ok", default="-")
