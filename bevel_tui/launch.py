@@ -16,6 +16,10 @@ def main() -> None:
             return
         except (AttributeError, OSError):  # stdout is closed or its disk is full: the commands handle this
             pass
+    if sys.platform not in ("linux", "darwin"):
+        sys.stderr.write("bevel-tui supports only Linux, macOS, and Windows with WSL 2.\n")
+        if sys.platform in ("win32", "cygwin", "msys"):  # other kinds of Unix probably work
+            raise SystemExit(2)
     from bevel_tui.garbage_collection import reduce_garbage_collection
 
     reduce_garbage_collection()

@@ -35,6 +35,6 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: go install sigs.k8s.io/kind@v0.31.0
+      - run: go install sigs.k8s.io/kind@v0.33.0
       - run: pip install --constraint constraints.txt .
       - run: bash .ci/published-images ${{ matrix.ledger }} fabric-samples/asset-transfer-basic/chaincode-go

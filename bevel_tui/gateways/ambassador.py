@@ -56,6 +56,11 @@ _DRAIN = Correction("gateway-drain", "A drain can stop both pods of Emissary, an
 _BUDGET_KEY, _BUDGET = "podDisruptionBudget", {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"}
 #: The load balancer must forget a deleted pod before it stops, because Besu waits for 30 s after a refused connection.
 _LIFECYCLE = {"preStop": {"exec": {"command": ["sleep", "5"]}}}
+_PAUSE = Correction(
+    "gateway-pause", "Emissary's image has no `sleep`, so its pods stop before the load balancer forgets them."
+)
+#: The image is distroless, with Python [emissary: docker/emissary/Dockerfile].
+_PYTHON_LIFECYCLE = {"preStop": {"exec": {"command": ["python", "-c", "import time; time.sleep(5)"]}}}
 
 behaviours: dict[str, ChartBehaviour] = {
     EMISSARY_CRDS.name: describe_pods(EMISSARY_CRDS.version),
@@ -157,7 +162,9 @@ def prepare_for_drain(step: ReleaseStep, settings: RoleSettings, *, with_budget:
         return step
     wanted = {"lifecycle": _LIFECYCLE, **({_BUDGET_KEY: _BUDGET} if with_budget else {})}
     added = {key: value for key, value in wanted.items() if key not in settings.values and settings.size != "small"}
-    return mark_correction(_DRAIN, step, _replace_values(step, {**step.values, **added}))
+    step = mark_correction(_DRAIN, step, _replace_values(step, {**step.values, **added}))
+    pause = {"lifecycle": _PYTHON_LIFECYCLE} if "lifecycle" in added else {}
+    return mark_correction(_PAUSE, step, _replace_values(step, {**step.values, **pause}))
 
 
 def has_budget(step: ReleaseStep) -> bool:

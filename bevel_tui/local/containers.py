@@ -21,8 +21,9 @@ from bevel_tui.clusters.local_networks import LOOPBACK, LocalCluster, LocalNetwo
 from bevel_tui.local import configuration
 from bevel_tui.local.engine import Engine, find_engine
 from bevel_tui.local.inside import configure_dns, wait_for_pods
-from bevel_tui.local.preconditions import read_inotify_limits, require_room
+from bevel_tui.local.preconditions import describe_tight_limits, read_inotify_limits, require_room
 from bevel_tui.local.preset import name_domain
+from bevel_tui.local.progress import ClusterSteps, Emit, report_waits
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
@@ -40,15 +41,20 @@ _KIND_NAME = 49
 Report = Callable[[str], None]
 
 
-async def start_clusters(network: Network, report: Report) -> None:
-    """Create or start the clusters of a network from `use_local_clusters`. Raises BevelError."""
+async def start_clusters(network: Network, report: Report, emit: Emit | None = None) -> None:
+    """Create or start the clusters of a network from `use_local_clusters`. Raises BevelError.
+
+    `report` gets warnings. `emit` gets a step for each cluster; without it, `report` gets the progress as sentences.
+    """
     local = local_networks.read_local_network(network.name)
     engine = await find_engine(local.engine if local else None)
     plan = build(network)
     # also for existing clusters: a restart of the machine resets the limits, and a preset can grow
     memory = sum(needs.memory for needs in footprint(plan).values())
-    require_room(engine, len(network.clusters), memory, read_inotify_limits(engine))
+    inotify_limits = read_inotify_limits(engine)
+    require_room(engine, len(network.clusters), memory, inotify_limits)
     local = _add_clusters(local, engine, network, plan)
+    steps = ClusterSteps(emit or report_waits(report))
     with _lock(local):
         local_networks.save(local)
         local_networks.replace_file(local_networks.locate_preset(local.name), dump(network))
@@ -56,27 +62,35 @@ async def start_clusters(network: Network, report: Report) -> None:
             await engine.create_network(local.container_network)
         existing = await engine.list_containers()
         complete = [name for name, cluster in local.clusters.items() if cluster.address and cluster.node in existing]
-        # first, so that no new node takes the address of a stopped one
-        started = await _start_nodes(engine, local, complete, report)
-        registry_address = await _start_registry(engine, local, exists=local.registry_container in existing)
         missing = [cluster.name for cluster in network.clusters if cluster.name not in complete]
         if lost := [name for name in missing if local.clusters[name].address]:
             report(
                 f"warning: {engine.name} no longer has {_name_clusters(lost)}. A new cluster has no keys and no ledger."
             )
-        if missing:
-            report(
-                f"Creating {_name_clusters(missing)} with kind and {engine.name}. The first time, kind pulls a large image."
-            )
-        await gather_all(_create_cluster(engine, local, name, registry_address) for name in missing)
-        await _write_kubeconfig(engine, local, [*complete, *missing])
+        if missing and (warning := describe_tight_limits(len(network.clusters), inotify_limits)):
+            report(f"warning: {warning}")
 
-        async def prepare(name: str) -> None:
-            if await configure_dns(local, name) or name in started:
-                node = await engine.inspect(local.clusters[name].node, local.container_network)
-                await wait_for_pods(local, name, node.started_at, report)
+        async def create(name: str, registry_address: str) -> None:
+            with steps.wait([name], "kind to create its node (the first time, kind pulls a large image)"):
+                await _create_cluster(engine, local, name, registry_address)
 
-        await gather_all(map(prepare, [*complete, *missing]))
+        async def prepare(name: str, *, is_started: bool) -> None:
+            with steps.wait([name], "its API server"):
+                has_changed = await configure_dns(local, name) or is_started
+            if has_changed:
+                with steps.wait([name], "CoreDNS and its other pods"):
+                    node = await engine.inspect(local.clusters[name].node, local.container_network)
+                    await wait_for_pods(local, name, node.started_at)
+            steps.finish(name, "ok" if has_changed else "unchanged")
+
+        with steps.run([*complete, *missing]):
+            # first, so that no new node takes the address of a stopped one
+            started = await _start_nodes(engine, local, complete, steps)
+            with steps.wait(missing, "the image registry to start"):
+                registry_address = await _start_registry(engine, local, exists=local.registry_container in existing)
+            await gather_all(create(name, registry_address) for name in missing)
+            await _write_kubeconfig(engine, local, [*complete, *missing])
+            await gather_all(prepare(name, is_started=name in (*started, *missing)) for name in (*complete, *missing))
 
 
 async def delete_clusters(local: LocalNetwork) -> None:
@@ -151,7 +165,7 @@ def _lock(local: LocalNetwork) -> Iterator[None]:
         yield
 
 
-async def _start_nodes(engine: Engine, local: LocalNetwork, names: list[str], report: Report) -> list[str]:
+async def _start_nodes(engine: Engine, local: LocalNetwork, names: list[str], steps: ClusterSteps) -> list[str]:
     """Start the nodes that do not run at their address, and return their clusters. Docker starts nodes by itself, in any order."""
     network = local.container_network
     started = []
@@ -165,11 +179,11 @@ async def _start_nodes(engine: Engine, local: LocalNetwork, names: list[str], re
             await engine.run("stop", cluster.node)
         if node.address is not None:
             await engine.run("network", "disconnect", network, cluster.node)
-    if started:
-        report(f"Starting {_name_clusters(started)}.")
-    for cluster in (local.clusters[name] for name in started):
-        await engine.run("network", "connect", "--ip", str(cluster.address), network, cluster.node)
-        await engine.run("start", cluster.node)
+    for name in started:
+        cluster = local.clusters[name]
+        with steps.wait([name], f"{engine.name} to start its node"):
+            await engine.run("network", "connect", "--ip", str(cluster.address), network, cluster.node)
+            await engine.run("start", cluster.node)
     return started
 
 

@@ -26,6 +26,7 @@ ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"
 #: seconds within which an engine must say that it works, and for other calls, which may pull an image
 _PATIENCE, _LONG_PATIENCE = 30.0, 1800.0
 _SHOWN_LINES = 15
+_MTU = "com.docker.network.driver.mtu"
 
 
 class Container(NamedTuple):
@@ -83,7 +84,15 @@ class Engine:
         if self.name == "docker":  # it knows which subnet is free, but fixes addresses only in one that was stated
             subnet = await self.read_subnet(name)
             await self.run("network", "rm", name)
-            await self.run("network", "create", "--subnet", str(subnet), name)
+            await self.run("network", "create", "--subnet", str(subnet), *await self._read_mtu_option(), name)
+
+    async def _read_mtu_option(self) -> tuple[str, ...]:
+        """Docker gives the MTU of its daemon only to the network ``bridge``. With a larger one, pulls hang behind a VPN."""
+        if not await self.has_network("bridge"):
+            return ()
+        facts = json.loads(await self.run("network", "inspect", "bridge"))[0]
+        mtu = (facts.get("Options") or {}).get(_MTU)
+        return ("--opt", f"{_MTU}={mtu}") if mtu else ()
 
     async def read_subnet(self, network: str) -> IPv4Network:
         """Return the IPv4 addresses of a container network."""
@@ -103,9 +112,7 @@ async def find_engine(wanted: EngineName | None) -> Engine:
     reasons, remedies = [], []
     if shutil.which("kind") is None:
         reasons.append("kind: not found on the PATH")
-        remedies.append(
-            "Install kind: `brew install kind`, `winget install Kubernetes.kind` or `go install sigs.k8s.io/kind@latest`."
-        )
+        remedies.append("Install kind: `brew install kind` or `go install sigs.k8s.io/kind@latest`.")
     failures = []
     for name in names:
         try:

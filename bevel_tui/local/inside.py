@@ -6,7 +6,7 @@ The API server appears and disappears in that time, so these functions repeat th
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime
 
@@ -15,7 +15,7 @@ from bevel_tui.kube.client import ApiError, KubeClient, ref_of
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.local.configuration import render_corefile
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
+from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec, get_status
 from bevel_tui.records.steps import ObjectRef
 
 _COREDNS = ObjectRef("v1", "ConfigMap", "coredns", "kube-system")
@@ -45,19 +45,25 @@ async def configure_dns(local: LocalNetwork, cluster: str) -> bool:
             await asyncio.sleep(_PAUSE)
 
 
-async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str, report: Callable[[str], None]) -> None:
+async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str) -> None:
     """Wait until the lasting pods are ready. `node_start` is a time in ISO 8601. The deployment explains pods that stay away."""
     since = datetime.fromisoformat(node_start).replace(microsecond=0)
-    report(f"Waiting for the pods of cluster {cluster}.")
     async with await _connect(local, cluster) as client:
         with suppress(TimeoutError):
             async with asyncio.timeout(_PATIENCE):
                 while True:
                     await asyncio.sleep(_PAUSE)
                     with suppress(ApiError):
-                        pods = await client.list("v1", "Pod", None)
-                        if not any(is_awaited(pod, since) for pod in pods):
+                        if has_started(await client.list("v1", "Pod", None), since):
                             return
+
+
+def has_started(pods: Sequence[Object], node_start: datetime) -> bool:
+    """Whether all lasting pods are ready. CoreDNS must be among them, because its controller creates it late."""
+    has_dns = any(
+        get_labels(pod).get("k8s-app") == "kube-dns" and not get_metadata(pod).get("deletionTimestamp") for pod in pods
+    )
+    return has_dns and not any(is_awaited(pod, node_start) for pod in pods)
 
 
 def is_awaited(pod: Object, node_start: datetime) -> bool:

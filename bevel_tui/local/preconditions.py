@@ -34,15 +34,7 @@ def require_room(engine: Engine, clusters: int, requested_memory: int, inotify_l
         lacks.append(
             f"memory: {engine.name} has {engine.memory / _GIB:.1f} GiB, and {needed_memory / _GIB:.1f} GiB are needed"
         )
-        size = needed_memory // _GIB + 2
-        remedies.append(
-            f"Use fewer nodes or clusters, or give the engine's virtual machine {size} GiB: "
-            + (
-                f"`podman machine stop; podman machine set --memory {size * 1024}; podman machine start`."
-                if engine.name == "podman"
-                else f"Settings > Resources in Docker Desktop, or `colima stop; colima start --memory {size}`."
-            )
-        )
+        remedies.append(f"Use fewer nodes or clusters, or {_advise_memory(engine, needed_memory // _GIB + 2)}")
     settings = []
     for name, limit in inotify_limits.items():
         for_one, recommended = _INOTIFY[name]
@@ -54,3 +46,33 @@ def require_room(engine: Engine, clusters: int, requested_memory: int, inotify_l
     if lacks:
         message = "This machine has no room for the local clusters."
         raise BevelError(Code.LOCAL, message, details=tuple(lacks), remedy=" ".join(remedies))
+
+
+def describe_tight_limits(clusters: int, inotify_limits: Mapping[str, int]) -> str:
+    """Return a warning if a limit of inotify is less than twice the minimum, or else an empty text.
+
+    containerd takes one instance for each container, and the programs of the user's desktop take some, too.
+    """
+    settings = [
+        f"fs.inotify.{name}={max(_INOTIFY[name][1], 2 * clusters * _INOTIFY[name][0])}"
+        for name, limit in inotify_limits.items()
+        if limit < 2 * clusters * _INOTIFY[name][0]
+    ]
+    if not settings:
+        return ""
+    return (
+        'This machine has low limits for inotify. If pods fail with "too many open files", run: '
+        f"sudo sysctl {' '.join(settings)}"
+    )
+
+
+def _advise_memory(engine: Engine, gibibytes: int) -> str:
+    if "microsoft" in engine.kernel.lower():  # all engines share the virtual machine of WSL 2
+        return f"set `memory={gibibytes}GB` under `[wsl2]` in %UserProfile%\\.wslconfig, and run `wsl --shutdown`."
+    if engine.kernel == platform.release():
+        return f"a machine with {gibibytes} GiB."
+    if engine.name == "podman":
+        how = f"`podman machine stop; podman machine set --memory {gibibytes * 1024}; podman machine start`"
+    else:
+        how = f"Settings > Resources in Docker Desktop, or `colima stop; colima start --memory {gibibytes}`"
+    return f"give the engine's virtual machine {gibibytes} GiB: {how}."

@@ -6,9 +6,10 @@ only the provider of a cluster has.
 
 from __future__ import annotations
 
-from bevel_tui.clusters.local_networks import is_local, locate_kubeconfig, name_context
+from bevel_tui.clusters.local_networks import is_local, locate_kubeconfig, locate_preset, name_context
 from bevel_tui.kube import contexts
 from bevel_tui.network.defaults import resolve_defaults, with_small_size
+from bevel_tui.network.load import load
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.records.errors import BevelError, Code
@@ -43,9 +44,20 @@ def use_local_clusters(network: Network) -> Network:
     network = network.model_copy(update={"clusters": clusters, "dns": Dns(), "exposure": exposure})
     if network.gateway.type == "gateway-api":  # a new cluster has no Gateway
         network = network.model_copy(update={"gateway": network.gateway.model_copy(update={"type": "haproxy"})})
-    if network.pods.size is None and has_restricted_pods(resolve_defaults(network)):
-        return with_small_size(network, [cluster.name for cluster in clusters])
-    return network
+    if not has_restricted_pods(resolve_defaults(network)):
+        return network
+    if network.pods.network_policy is None and not _has_default_policies(network.name):
+        # Up to kind 0.32, its network plugin has too little processor time for policies, and connections time out.
+        network = network.model_copy(update={"pods": network.pods.model_copy(update={"network_policy": False})})
+    return network if network.pods.size else with_small_size(network, [cluster.name for cluster in clusters])
+
+
+def _has_default_policies(name: str) -> bool:
+    """Whether a local network of this name exists, and got its NetworkPolicies by default. It keeps them."""
+    try:
+        return load(str(locate_preset(name))).pods.network_policy is None
+    except BevelError:
+        return False
 
 
 def has_other_clusters(network: Network, kubeconfig: str | None) -> bool:

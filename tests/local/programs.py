@@ -27,7 +27,7 @@ def start(machine, name):
 
 
 def connect(machine, container, network, fixed):
-    if fixed and PROGRAM == "docker" and not machine["networks"][network]:
+    if fixed and PROGRAM == "docker" and "--subnet" not in machine["networks"][network]:
         sys.exit("user specified IP address is supported only when connecting to networks with user configured subnets")
     container.update(network=network, fixed=fixed)
 
@@ -59,11 +59,11 @@ def run_network(machine, verb, name):
         return "\n".join(machine["networks"])
     if verb == "inspect":
         subnet = "172.30.0.0/24"
-        return json.dumps(
-            [{"IPAM": {"Config": [{"Subnet": subnet}]}} if PROGRAM == "docker" else {"subnets": [{"subnet": subnet}]}]
-        )
+        options = {"com.docker.network.driver.mtu": "1400"} if name == "bridge" else {}
+        facts = {"IPAM": {"Config": [{"Subnet": subnet}]}, "Options": options}
+        return json.dumps([facts if PROGRAM == "docker" else {"subnets": [{"subnet": subnet}]}])
     if verb == "create":
-        machine["networks"][name] = "--subnet" in sys.argv
+        machine["networks"][name] = sys.argv[3:-1]
     elif verb == "rm":
         if any(container["network"] == name for container in machine["containers"].values()):
             sys.exit("network has active endpoints")

@@ -71,13 +71,14 @@ async def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncItera
     monkeypatch.setenv("MACHINE", str(tmp_path / "machine.json"))
     monkeypatch.delenv("KIND_EXPERIMENTAL_PROVIDER", raising=False)
     monkeypatch.setattr(inside, "_PAUSE", 0.01)
+    monkeypatch.setattr(inside, "has_started", lambda *_: True)  # no kubelet starts CoreDNS here
     async with SimulatedCluster("kind") as cluster:
         write_kubeconfig([cluster], tmp_path / "server")
         async with await KubeClient.connect("kind", str(tmp_path / "server")) as client:
             await client.create(COREDNS)
         own = {f"{NAME}-east-control-plane": {"network": "kind", "fixed": "", "address": "172.30.0.2"}}
         kubeconfig = yaml.safe_load((tmp_path / "server").read_text())
-        state = {"info": INFO, "networks": {"kind": False}, "containers": own, "kubeconfig": kubeconfig}
+        state = {"info": INFO, "networks": {"kind": [], "bridge": []}, "containers": own, "kubeconfig": kubeconfig}
         state["images"] = ["127.0.0.1:5001/assets:1"]
         (tmp_path / "machine.json").write_text(json.dumps(state))
         yield Machine(tmp_path)
@@ -100,6 +101,7 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
     assert kubectl(f"local.{NAME}.east") == in_context("kubectl --context CONTEXT", f"local.{NAME}.east") == command
     assert kubectl("local.other.east") == "kubectl --context local.other.east"
     registry = containers[local.registry_container]
+    assert "com.docker.network.driver.mtu=1400" in machine.read()["networks"][local.container_network]
     assert registry["published"] == f"127.0.0.1:{local.registry_port}:5000"
 
     clusters = await connect_all(network, ["east"], None)
@@ -148,8 +150,11 @@ async def test_nodes_regain_their_addresses_after_a_restart(
 async def test_a_second_attempt_replaces_only_the_failed_cluster(machine: Machine) -> None:
     with machine.edit() as state:
         state["failing"] = "west"
+    events = []
     with pytest.raises(BevelError) as failure:
-        await start()
+        await start_clusters(use_local_clusters(api.load(NAME)), lambda _: None, events.append)
+    outcomes = {event.cluster: event.outcome for event in events if event.type == "step-finished"}
+    assert outcomes == {"east": "cancelled", "west": "failed"}
     assert (failure.value.code, failure.value.details) == (Code.LOCAL, ("ERROR: failed to init node with kubeadm",))
     first = read_local_network(NAME)
     assert first is not None

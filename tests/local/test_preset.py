@@ -7,14 +7,15 @@ from datetime import UTC, datetime
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.local_networks import is_local
+from bevel_tui.clusters.local_networks import is_local, locate_preset
 from bevel_tui.local.configuration import list_node_ports
 from bevel_tui.local.engine import Engine
-from bevel_tui.local.inside import is_awaited
-from bevel_tui.local.preconditions import require_room
+from bevel_tui.local.inside import has_started, is_awaited
+from bevel_tui.local.preconditions import describe_tight_limits, require_room
 from bevel_tui.local.preset import use_local_clusters
 from bevel_tui.network import load, shipped
 from bevel_tui.network.save import dump
+from bevel_tui.plan import policy_chart
 from bevel_tui.records.errors import BevelError, Code
 
 PRODUCTION = """
@@ -82,3 +83,37 @@ def test_a_status_from_before_the_restart_does_not_count(policy: str, minute: in
     status = {"containerStatuses": containers, "conditions": [{"type": "Ready", "status": ready}]}
     pod = {"spec": {"restartPolicy": policy}, "status": status}
     assert is_awaited(pod, datetime(2026, 1, 1, 10, 30, tzinfo=UTC)) is expected
+
+
+def test_the_wait_for_pods_includes_coredns() -> None:
+    start = datetime(2026, 1, 1, tzinfo=UTC)
+    ready = {"metadata": {}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+    assert not has_started([ready], start)
+    assert has_started([ready, {**ready, "metadata": {"labels": {"k8s-app": "kube-dns"}}}], start)
+
+
+def test_wsl_gets_its_own_remedy_for_memory() -> None:
+    with pytest.raises(BevelError) as error:
+        require_room(Engine("docker", 2 << 30, "6.6.87.2-microsoft-standard-WSL2"), 2, 2 << 30, {})
+    assert ".wslconfig" in error.value.remedy
+
+
+def test_linuxs_default_for_inotify_warns_with_two_clusters() -> None:
+    assert describe_tight_limits(2, {"max_user_instances": 128}).endswith("max_user_instances=512")
+    assert not describe_tight_limits(1, {"max_user_instances": 128})
+
+
+def count_policies(preset: str) -> int:
+    steps = api.plan(use_local_clusters(load.parse(preset))).steps
+    charts = [step for step in steps if getattr(step, "chart", "") == policy_chart.NAME]
+    return sum(item.ref.kind == "NetworkPolicy" for step in charts for item in step.expects)
+
+
+def test_only_new_local_networks_lose_their_default_policies() -> None:
+    assert count_policies(PRODUCTION) == 0
+    assert count_policies(PRODUCTION + "pods: {network_policy: true}") == 1
+    locate_preset("trade").parent.mkdir(parents=True)
+    locate_preset("trade").write_text(dump(use_local_clusters(load.parse(PRODUCTION))))
+    assert count_policies(PRODUCTION) == 0
+    locate_preset("trade").write_text(PRODUCTION)  # as version 0.4 has stored it
+    assert count_policies(PRODUCTION) == 1

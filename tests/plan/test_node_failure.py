@@ -73,11 +73,13 @@ def list_budgets(step):
 
 def test_replicas_of_the_gateway_spread_and_leave_in_turn():
     gateway = plan_gateway()
-    assert [c.name for c in list_missing_corrections(gateway, {})] == ["spread", "gateway-drain"]
+    assert [c.name for c in list_missing_corrections(gateway, {})] == ["spread", "gateway-drain", "gateway-pause"]
     (budget,) = list_budgets(gateway)
     (pod,) = (one["spec"]["template"] for one in manifests(gateway) if one["kind"] == "Deployment")
     assert budget["maxUnavailable"] == 1 and matches_selector(budget["selector"], pod["metadata"]["labels"])
-    assert "preStop" in pod["spec"]["containers"][0]["lifecycle"]
+    assert pod["spec"]["containers"][0]["lifecycle"]["preStop"]["exec"]["command"][0] == "python", "no sleep there"
+    running = take_back_corrections(gateway, {"spread": 1, "gateway-drain": 1})
+    assert running.values["lifecycle"]["preStop"]["exec"]["command"] == ["sleep", "5"]
     assert not list_budgets(plan_gateway(disruption_budget=False))
 
 

@@ -24,10 +24,12 @@ _WORD_OF_SENTENCE = (
     r"(?:access|authentication|cannot|connection|context|could|dial|empty|error|expired|failed|file|forbidden|get|http|invalid|missing|"
     r"must|no|not|open|permission|post|read|request|rpc|secrets?|status|the|timed|tls|unable|unauthorized|unexpected|unknown|vault|x509):? "
 )
+#: how Kubernetes names an object in a refusal, as in ``serviceaccounts "vault-auth" is forbidden``
+_REFUSED_OBJECT = r'[a-z.0-9]+s \\?"[a-z0-9.-]+\\?" (?:is forbidden|is invalid|not found|already exists)'
 #: a colon without quotation marks also follows the names of programs and hosts, such as external-secrets, so it needs a more exact name
 _ASSIGNMENT = (
     rf"(?:(?:{SECRET_NAME.pattern})[\w-]*(?:\\?[\"'])?(?:=| = |: *(?=\\?[\"']))\\?"
-    rf"|(?:{SECRET_NAME.pattern})(?:[\w-]*key|[_-]?id|[_-]?\d+)?(?:\\?[\"'])?: +(?! |{_WORD_OF_SENTENCE})"
+    rf"|(?:{SECRET_NAME.pattern})(?:[\w-]*key|[_-]?id|[_-]?\d+)?(?:\\?[\"'])?: +(?! |{_WORD_OF_SENTENCE}|{_REFUSED_OBJECT})"
     r"|(?:password|passwd|passphrase):(?! ))"
 )
 _OPTION = r"--[\w-]*(?:password|passwd|passphrase|token|api-?key|seed|suri) "

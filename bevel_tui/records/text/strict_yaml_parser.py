@@ -19,6 +19,8 @@ from bevel_tui.records.preset_problem import Problem, YamlPath, error, printable
 MAX_DEPTH = 40
 #: the most values after aliases are expanded; a preset of a hundred organizations has about two thousand
 MAX_VALUES = 50_000
+#: the most bytes that expanded aliases may add to a document
+MAX_ADDED_BYTES = 1 << 20
 
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _NULL = {"", "~", "null", "Null", "NULL"}
@@ -34,6 +36,8 @@ _MISPLACED = re.compile(
 )
 #: lines that Git inserts at merge conflicts
 _CONFLICT = re.compile(r"^(?:<{7}|>{7})(?= |$)", re.MULTILINE)
+#: at the start of a line, a fence cannot be part of a block scalar
+_FENCE = re.compile(r"^(?:```|~~~)", re.MULTILINE)
 _LINE_BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 _TAGS = {f"tag:yaml.org,2002:{name}" for name in ("str", "int", "float", "bool", "null", "map", "seq")}
 
@@ -185,6 +189,9 @@ def read(text: str) -> Tree:
                 if len(stack) > MAX_DEPTH:
                     raise YamlSyntaxError(f"is nested more than {MAX_DEPTH} levels deep", line, column)
     except yaml.MarkedYAMLError as exc:
+        if fence := _FENCE.search(text):
+            message = "contains a Markdown code fence; keep only the lines between the opening and closing fences"
+            raise YamlSyntaxError(message, len(split_lines(text[: fence.start()])), 1) from None
         # the parser reports a missing colon in the next line
         error_mark = exc.context_mark if _lacks_colon(exc) else exc.problem_mark or exc.context_mark
         line, column = (error_mark.line + 1, error_mark.column + 1) if error_mark else (None, None)
@@ -198,7 +205,7 @@ def read(text: str) -> Tree:
     if root is None:
         raise YamlSyntaxError("is empty")
     tree = Tree(None)
-    tree.data = _Builder(tree).build(root, (), 0)
+    tree.data = _Builder(tree, len(text.encode(errors="replace")) + MAX_ADDED_BYTES).build(root, (), 0)
     return tree
 
 
@@ -235,15 +242,26 @@ def _explain_error(exc: yaml.MarkedYAMLError, text: str, innermost: int) -> str:
 
 
 class _Builder:
-    """Builds the data from YAML events and records lines. It counts values, so that aliases cannot expand without
-    limit."""
+    """Builds the data from YAML events and records lines. It counts values and their bytes, so that aliases cannot
+    expand without limit."""
 
-    def __init__(self, tree: Tree) -> None:
+    def __init__(self, tree: Tree, allowed_bytes: int) -> None:
         self.tree = tree
         self.count = 0
+        self.bytes_left = allowed_bytes
+
+    def count_bytes(self, node: _Node) -> None:
+        self.bytes_left -= len(node.text.encode(errors="replace")) + len(node.tag or "")
+        if self.bytes_left < 0:
+            raise YamlSyntaxError(
+                f"has aliases that add more than {MAX_ADDED_BYTES >> 20} MiB of text",
+                node.line,
+                node.column,
+            )
 
     def build(self, node: _Node, path: YamlPath, depth: int) -> Any:
         self.count += 1
+        self.count_bytes(node)
         if self.count > MAX_VALUES:
             raise YamlSyntaxError(
                 f"contains more than {MAX_VALUES} values (with aliases expanded)", node.line, node.column
@@ -266,6 +284,7 @@ class _Builder:
     def mapping(self, node: _Node, path: YamlPath, depth: int) -> dict[str, Any]:
         built: dict[str, Any] = {}
         for key, value in zip(node.items[::2], node.items[1::2], strict=True):
+            self.count_bytes(key)
             if key.kind != "scalar" or key.value is None:
                 self.tree.problems.append(
                     error(
