@@ -1,8 +1,7 @@
 """Kubernetes client for one cluster and one context: plain JSON in and out. Every error is an `ApiError`.
 
-The client uses JSON trees, as the objects of charts do, and the connection settings of the official client's loader.
-Typed models would take most of the start-up time and reject objects that servers accept. Every request goes to the
-named context; the current context of the kubeconfig is never used.
+The client uses JSON trees, as the objects of charts do. Typed models would take most of the start-up time and reject
+objects that servers accept. Every request goes to the named context, never to the kubeconfig's current context.
 """
 
 from __future__ import annotations

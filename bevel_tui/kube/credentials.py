@@ -1,4 +1,4 @@
-"""TLS context and HTTP headers for a kubeconfig context, built by the rules of client-go.
+"""HTTP client and headers for a kubeconfig context, built by the rules of client-go.
 
 The official client creates the TLS context and needs certificates as files. These exist in a private directory only
 while it reads them, and are removed before the first request.
@@ -10,12 +10,11 @@ import asyncio
 import base64
 import binascii
 import re
-import ssl
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlsplit, urlunsplit
 
 from bevel_tui.kube import exec_plugins, oidc, proxies, tls, validate_context
@@ -24,21 +23,22 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.text_files import read_text
 
+if TYPE_CHECKING:
+    from bevel_tui.kube.official_client import HttpClient
+
 #: bytes; tokens have a few kB
 _MAX_TOKEN = 1 << 20
 
 
 @dataclass(frozen=True, slots=True)
 class Credentials:
-    """Settings of a connection. `authorization` is the value of the header or None; `tls` is None for plain HTTP."""
+    """Settings of a connection. `authorization` is the value of the header or None."""
 
     server: str
-    tls: ssl.SSLContext | None
-    server_name: str | None
-    #: URL of the proxy from the kubeconfig entry or the environment
-    proxy: str | None
+    #: has the TLS settings and the proxy of the context
+    http_client: HttpClient
     authorization: str | None
-    #: whether a client certificate is part of `tls`
+    #: whether a client certificate is part of `http_client`
     certificate: bool
     #: headers for impersonation, as kubectl sends them
     acting: tuple[tuple[str, str], ...] = ()
@@ -58,11 +58,13 @@ async def load_credentials(kubeconfig: Kubeconfig, context: str, *, renew: bool 
     authorization, pair = await _read_login(entry, renew=renew) if trusted else (None, None)
     if authorization is not None and not (authorization.isascii() and authorization.isprintable()):
         raise _unusable_entry_error(context, "its token contains an invalid character")
-    tls_context = None
+    proxy = entry.cluster.get("proxy-url") or proxies.of_environment(server)
     try:
         pair = _read_client_certificate(entry.user) or pair
         if server.startswith("https://"):
-            tls_context = await asyncio.to_thread(_build_tls_context, entry.cluster, pair)
+            http_client = await asyncio.to_thread(_build_http_client, entry.cluster, pair, proxy)
+        else:
+            http_client = await asyncio.to_thread(_build_http_client, {}, None, proxy)
     except (OSError, ValueError) as error:  # ssl.SSLError is an OSError
         reason = getattr(error, "reason", None) or error
         if reason == "KEY_VALUES_MISMATCH":
@@ -70,9 +72,7 @@ async def load_credentials(kubeconfig: Kubeconfig, context: str, *, renew: bool 
         raise _unusable_entry_error(context, reason) from None
     return Credentials(
         server=server,
-        tls=tls_context,
-        server_name=entry.cluster.get("tls-server-name") or None,
-        proxy=entry.cluster.get("proxy-url") or proxies.of_environment(server),
+        http_client=http_client,
         authorization=authorization,
         certificate=pair is not None,
         acting=acting,
@@ -166,21 +166,23 @@ def _read_data(body: dict[str, Any], key: str) -> bytes | None:
     return Path(path).read_bytes() if path else None
 
 
-def _build_tls_context(cluster: dict[str, Any], pair: Pair | None) -> ssl.SSLContext:
-    """Return the official client's TLS context with Go's rules. Raises OSError, ValueError."""
-    from bevel_tui.kube.official_client import Configuration, RESTClientObject
+def _build_http_client(cluster: dict[str, Any], pair: Pair | None, proxy: str | None) -> HttpClient:
+    """Return the official client, with Go's rules for certificates. Raises OSError, ValueError."""
+    from bevel_tui.kube.official_client import Configuration, HttpClient
 
     authority = _read_data(cluster, "certificate-authority")
     configuration = Configuration()
     configuration.verify_ssl = not cluster.get("insecure-skip-tls-verify")
-    configuration.ssl_ca_cert = None
+    configuration.tls_server_name = cluster.get("tls-server-name") or None
     if authority is not None:
         configuration.ca_cert_data = tls.extract_certificates(authority)
     with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
         if pair is not None:
             configuration.cert_file = _private_file(Path(folder), "client.crt", pair[0])
             configuration.key_file = _private_file(Path(folder), "client.key", pair[1])
-        return tls.as_go(RESTClientObject(configuration).ssl_context)
+        http_client = HttpClient(configuration, proxy)
+    tls.as_go(http_client.ssl_context)
+    return http_client
 
 
 def cluster_for_plugins(entry: validate_context.Entry) -> dict[str, Any]:

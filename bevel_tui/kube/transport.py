@@ -12,14 +12,18 @@ import json
 import os
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
+from urllib.parse import urlencode
 
-from bevel_tui.kube import exec_plugins, proxies
+from bevel_tui.kube import exec_plugins
 from bevel_tui.kube.contexts import Kubeconfig, read
 from bevel_tui.kube.credentials import Credentials, load_credentials, plugin_of
 from bevel_tui.records.errors import BevelError
 
 if TYPE_CHECKING:
     import aiohttp
+    from multidict import CIMultiDict
+
+    from bevel_tui.kube.official_client import HttpClient
 
 #: field manager of server-side apply, and user agent
 FIELD_MANAGER = "bevel-tui"
@@ -52,19 +56,17 @@ class Transport:
         self.manager = FIELD_MANAGER
         self._kubeconfig = kubeconfig
         self._credentials = credentials
-        self._session: aiohttp.ClientSession | None = None
+        self._http_client = credentials.http_client
         self._renewing = asyncio.Lock()
         #: number of renewals; a request sent before the latest one needs no further renewal
         self.renewals = 0
         self._vain: float | None = None
-        self._former: list[aiohttp.ClientSession] = []
+        self._former_clients: list[HttpClient] = []
 
     async def close(self) -> None:
         """Close all connections. Watches end."""
-        sessions = [*self._former, *([self._session] if self._session is not None else [])]
-        self._former, self._session = [], None
-        for session in sessions:
-            await session.close()
+        for http_client in (*self._former_clients, self._http_client):
+            await http_client.close()
 
     async def request(
         self,
@@ -134,50 +136,39 @@ class Transport:
         """Send one request and return the response, with the body unread and any status. Raises aiohttp's errors."""
         import aiohttp
 
-        headers = self._request_headers() | {"Accept": accept or "application/json"}
-        data = None
-        if body is not None:
-            headers["Content-Type"] = content_type
-            data = body if isinstance(body, bytes) else json.dumps(body).encode()
-        return await self._get_session().request(
+        headers = self._build_headers()
+        headers["Accept"] = accept or "application/json"
+        headers["Content-Type"] = content_type
+        answer = await self._http_client.request(  # type: ignore[no-untyped-call]
             method,
-            f"{self.server}{path}",
-            params=dict(query or {}),
-            data=data,
-            headers=(*headers.items(), *self._credentials.acting),
-            proxy=proxies.for_request(self._credentials.proxy),
-            server_hostname=self._credentials.server_name,
-            timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
+            self._build_url(path, list((query or {}).items())),
+            headers=headers,
+            body=body,
+            _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
         )
+        response: aiohttp.ClientResponse = answer.response
+        return response
 
     async def websocket(
         self, path: str, *, query: Sequence[tuple[str, str]], protocols: Sequence[str]
     ) -> aiohttp.ClientWebSocketResponse:
         """Open a WebSocket with one of the subprotocols. Raises aiohttp's errors."""
-        return await self._get_session().ws_connect(
-            f"{self.server}{path}",
-            params=list(query),
-            protocols=tuple(protocols),
-            headers=(*self._request_headers().items(), *self._credentials.acting),
-            proxy=proxies.for_request(self._credentials.proxy),
-            server_hostname=self._credentials.server_name,
-        )
+        return await self._http_client.open_websocket(self._build_url(path, query), self._build_headers(), protocols)
 
-    def _get_session(self) -> aiohttp.ClientSession:
-        import aiohttp
+    def _build_url(self, path: str, query: Sequence[tuple[str, str]]) -> str:
+        if not query:
+            return f"{self.server}{path}"
+        return f"{self.server}{path}?{urlencode(query)}"
 
-        if self._session is None:
-            self._session = aiohttp.ClientSession(
-                connector=proxies.make_connector(
-                    self._credentials.proxy, tls=self._credentials.tls, server_name=self._credentials.server_name
-                ),
-                read_bufsize=2**21,  # one line of a watch can contain the whole Secret of a Helm release
-            )
-        return self._session
+    def _build_headers(self) -> CIMultiDict[str]:
+        from multidict import CIMultiDict
 
-    def _request_headers(self) -> dict[str, str]:
-        authorization = self._credentials.authorization
-        return {"User-Agent": FIELD_MANAGER} | ({"Authorization": authorization} if authorization else {})
+        # Impersonation repeats a header for each group.
+        headers = CIMultiDict(self._credentials.acting)
+        headers["User-Agent"] = FIELD_MANAGER
+        if self._credentials.authorization:
+            headers["Authorization"] = self._credentials.authorization
+        return headers
 
     async def renew(self, sent: int) -> bool:
         """Renew the credentials after a 401 and return whether to repeat the request.
@@ -205,10 +196,10 @@ class Transport:
             except BevelError as error:
                 raise ApiError(401, "Unauthorized", " ".join((error.message, *error.details))) from None
             self.renewals += 1
-            if self._credentials.certificate and self._session is not None:
+            if self._credentials.certificate:
                 # Its connections use the old certificate. Requests that still run on them continue.
-                self._former.append(self._session)
-                self._session = None
+                self._former_clients.append(self._http_client)
+                self._http_client = self._credentials.http_client
             return True
 
 
