@@ -1,6 +1,7 @@
 """gRPC calls with one request and one response, over a connection that the Dialer has opened and that is verified.
 
-Messages are bytes: the caller encodes them. `grpc` has the health check, which explains servers that speak no gRPC.
+Messages are bytes: the caller encodes them. The library `h2` handles HTTP/2. A gRPC library would open its own
+connection, without the Dialer and the verified handshake.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ import asyncio
 import base64
 import contextlib
 import ssl
+import time
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from enum import IntEnum
@@ -58,10 +60,17 @@ def send_within_window(connection: H2Connection, stream: int, data: bytes) -> by
 
 
 @dataclass(slots=True)
-class _Response:
+class GrpcResponse:
+    """What a server has sent for one call. `headers` includes the trailers."""
+
     headers: dict[str, str] = field(default_factory=dict)
     body: bytearray = field(default_factory=bytearray)
     has_ended: bool = False
+
+    @property
+    def message(self) -> bytes:
+        """The body without gRPC's five bytes."""
+        return bytes(self.body[5:])
 
 
 class GrpcConnection:
@@ -75,6 +84,11 @@ class GrpcConnection:
         self._authority = authority
         self._connection = H2Connection(H2Configuration(client_side=True, header_encoding="utf-8"))
         self._connection.initiate_connection()
+        #: the start of what the server has sent, as evidence if it is not HTTP/2
+        self.first_bytes = b""
+        #: `time.perf_counter()` when the server first sent data or closed the connection
+        self.first_read_at: float | None = None
+        self.speaks_http2 = False
 
     async def call(self, path: str, request: bytes, seconds: float) -> bytes:
         """The response to a request. Raises GrpcError, also if the time passes or the connection is lost."""
@@ -82,25 +96,29 @@ class GrpcConnection:
 
         try:
             async with asyncio.timeout(seconds):
-                response = await self._exchange(path, request)
+                response = await self.exchange(path, request)
         except TimeoutError:
             raise GrpcError(Status.DEADLINE_EXCEEDED, f"no response within {seconds:g} s") from None
         except (H2Error, OSError):
-            response = _Response()
+            response = GrpcResponse()
         status = response.headers.get("grpc-status", "")
         if status == "0":
-            return bytes(response.body[5:])
+            return response.message
         if not status.isdecimal():
             raise GrpcError(Status.UNAVAILABLE, "the connection was lost")
         details = base64.b64decode(response.headers.get("grpc-status-details-bin", "") + "==")  # sent without padding
         raise GrpcError(int(status), unquote(response.headers.get("grpc-message", "")), details)
 
-    async def _exchange(self, path: str, request: bytes) -> _Response:
+    async def exchange(self, path: str, request: bytes) -> GrpcResponse:
+        """Send a request and return the response with any status, or a part of it if the server closes the connection.
+
+        The caller limits the time. Raises h2's errors and OSError.
+        """
         stream = self._connection.get_next_available_stream_id()
         headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": self._authority}
         headers |= {"te": "trailers", "content-type": "application/grpc", "user-agent": "bevel-tui"}
         self._connection.send_headers(stream, list(headers.items()))
-        response, unsent = _Response(), frame_message(request)
+        response, unsent = GrpcResponse(), frame_message(request)
         while not response.has_ended:
             if unsent:
                 unsent = send_within_window(self._connection, stream, unsent)
@@ -108,15 +126,25 @@ class GrpcConnection:
                     self._connection.end_stream(stream)
             self._writer.write(self._connection.data_to_send())
             data = await self._reader.read(65536)
+            self.first_read_at = self.first_read_at or time.perf_counter()
             if not data:
                 break
             self._receive(data, stream, response)
         return response
 
-    def _receive(self, data: bytes, stream: int, response: _Response) -> None:
+    def _receive(self, data: bytes, stream: int, response: GrpcResponse) -> None:
         from h2 import events
+        from h2.exceptions import ProtocolError
 
+        if not self.speaks_http2:
+            self.first_bytes = (self.first_bytes + data)[:40]
+            # A server's first frame is SETTINGS, with its type in the fourth byte (RFC 9113 3.4). h2 would first wait
+            # for the whole frame.
+            if len(self.first_bytes) > 3 and self.first_bytes[3] != 4:
+                raise ProtocolError("the first frame is not SETTINGS")
         for event in self._connection.receive_data(data):
+            if isinstance(event, events.RemoteSettingsChanged):
+                self.speaks_http2 = True
             if getattr(event, "stream_id", stream) != stream:
                 continue
             match event:
