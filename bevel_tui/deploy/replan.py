@@ -13,7 +13,12 @@ from typing import Any, cast
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.other_networks import Planner, find_other_networks
-from bevel_tui.clusters.state.shared_gateways import join_shared_releases, refuse_shared_domains, refuse_taken_ports
+from bevel_tui.clusters.state.shared_gateways import (
+    join_shared_releases,
+    refuse_shared_domains,
+    refuse_taken_ports,
+    refuse_unenforced_ranges,
+)
 from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps, list_added_steps
 from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.losses import lost_organization_keys, network_state
@@ -178,6 +183,8 @@ async def read_stored(run: Run) -> None:
 def _join_other_networks(run: Run, plan: PlanLike, former_steps: Iterable[Step] = ()) -> PlanLike:
     """Return the plan with the releases that other networks in the clusters share. Raises BevelError(GATEWAY_SHARED)."""
     removed_releases = _release_keys(former_steps) - _release_keys(plan.steps)
+    if run.command == "deploy":
+        refuse_unenforced_ranges(plan.steps, run.shared, plan.network_name)
     steps = join_shared_releases(plan.steps, run.shared.without(removed_releases), plan.network_name)
     if run.command == "destroy":
         steps = exclude_clusters(steps, run.options.forget_clusters)

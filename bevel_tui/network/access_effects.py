@@ -29,10 +29,10 @@ def list_access_effects(past: Past | None, wanted: Network) -> Iterator[Effect]:
     if platform(wanted.platform.type).narrows_rpc:
         yield from _compare_rpc([network.exposure.rpc for network in former], wanted)
     ranges = wanted.exposure.source_ranges
-    if any(not _is_within(ranges, network.exposure.source_ranges) for network in former):
+    if any(not is_within(ranges, network.exposure.source_ranges) for network in former):
         sentence = f"the gateways accept connections from more addresses: {', '.join(ranges) or 'all'}"
         yield make_effect("gateways-open", wanted.name, sentence, "warning")
-    elif former and not _is_within(former[0].exposure.source_ranges, ranges):
+    elif former and not is_within(former[0].exposure.source_ranges, ranges):
         yield make_effect("gateways-narrow", wanted.name, f"the gateways accept only {', '.join(ranges)}")
 
 
@@ -47,7 +47,7 @@ def _compare_rpc(former: Sequence[str], wanted: Network) -> Iterator[Effect]:
         yield make_effect("rpc-clients", wanted.name, sentence)
 
 
-def _is_within(inner: Sequence[str], outer: Sequence[str]) -> bool:
+def is_within(inner: Sequence[str], outer: Sequence[str]) -> bool:
     """Whether all addresses of the ranges `inner` are in those of `outer`. No range means all addresses."""
     if not outer or not inner:
         return not outer

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from bevel_tui.clusters.state.cluster_identities import KEY, describe_other_cluster, recorded_uids
+from bevel_tui.clusters.state.cluster_identities import KEY, describe_other_cluster, find_namesakes, recorded_uids
 
 RECORDED = {"east": "uid-1", "west": "uid-2"}
 
@@ -29,3 +29,18 @@ def test_inventories_of_earlier_versions_have_no_identities() -> None:
     earlier, edited = {"network.yaml": "kind: Network"}, {KEY: "east"}
     assert recorded_uids([earlier, edited]) == {}
     assert recorded_uids([earlier, {KEY: json.dumps(RECORDED)}]) == RECORDED
+
+
+@pytest.mark.parametrize(
+    ("known_in_west", "west_uid", "namesakes"),
+    [
+        (RECORDED, "uid-2", []),
+        ({"east": "uid-3", "west": "uid-4"}, "uid-4", ["west"]),
+        ({"east": "uid-3", "west": "uid-4"}, "", ["west"]),  # the user may not read namespace kube-system
+        ({"west": "uid-4"}, "uid-4", ["west"]),  # the namesake has only this cluster
+        ({"east": "uid-1", "west": "uid-4"}, "uid-4", []),  # a replacement, whose deployment has not reached east yet
+        (RECORDED, "uid-4", []),  # another program has copied the cluster with its records
+    ],
+)
+def test_records_of_a_namesake_are_recognized(known_in_west, west_uid, namesakes) -> None:
+    assert find_namesakes({"east": RECORDED, "west": known_in_west}, {"east": "uid-1", "west": west_uid}) == namesakes

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from dataclasses import replace
 from typing import Any
 
@@ -16,6 +17,7 @@ from bevel_tui.clusters.state.shared_gateways import (
     join_shared_releases,
     merge_ports_and_names,
     refuse_shared_domains,
+    refuse_unenforced_ranges,
 )
 from bevel_tui.network.history import Past
 from bevel_tui.network.load import load, parse
@@ -170,3 +172,24 @@ def test_joining_forgets_nothing_and_the_order_does_not_count(one: Any, two: Any
     assert merge_ports_and_names(first, two) == first
     wanted = {p["port"] for tree in (one, two, three) for p in tree["service"]["ports"]}
     assert [p["port"] for p in first["service"]["ports"]] == sorted(wanted)
+
+
+@pytest.mark.parametrize(
+    ("own", "others", "owner", "is_refused"),
+    [
+        (["10.0.0.0/8"], [], "other", True),
+        ([], ["10.0.0.0/8"], ONE.name, True),  # the owner would open the gateway of the other network
+        ([], ["10.0.0.0/8"], "other", False),
+        (["10.0.0.0/8"], ["10.1.0.0/16"], "other", False),
+        (["10.1.0.0/16"], ["10.0.0.0/8"], "other", True),
+    ],
+)
+def test_shared_gateway_must_enforce_every_network_s_ranges(own, others, owner, is_refused) -> None:
+    def plan_with(network, ranges):
+        exposure = network.exposure.model_copy(update={"source_ranges": tuple(ranges)})
+        return build(network.model_copy(update={"exposure": exposure})).steps
+
+    second = plan_with(other(ledgerco=("west", 4, 0), delta=("east", 0, 1)), others)
+    owners = {(cluster, "ambassador", "emissary-ingress"): owner for cluster in ("east", "west")}
+    with pytest.raises(BevelError) if is_refused else contextlib.nullcontext():
+        refuse_unenforced_ranges(plan_with(ONE, own), OtherNetworks(neighbours(second, "other"), owners), ONE.name)

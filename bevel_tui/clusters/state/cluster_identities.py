@@ -55,3 +55,31 @@ def describe_other_cluster(cluster: str, uid: str, recorded: Mapping[str, str]) 
         return ""
     names = [name for name, recorded_uid in recorded.items() if recorded_uid == uid]
     return f"cluster {names[0]} of this network" if names else UNKNOWN
+
+
+def find_namesakes(recorded: Mapping[str, Mapping[str, str]], uids: Mapping[str, str]) -> list[str]:
+    """Return the clusters whose records belong to another network of the same name.
+
+    `recorded` has the identities that each cluster's own records name, the most trusted cluster first. `uids` are the
+    present identities. A cluster that has replaced a lost one is no namesake, because its records know the other clusters.
+    """
+    trusted: dict[str, Mapping[str, str]] = {}
+    namesakes = []
+    for cluster, own in recorded.items():
+        if any(_are_strangers(cluster, own, other, known, uids) for other, known in trusted.items()):
+            namesakes.append(cluster)
+        else:
+            trusted[cluster] = own
+    return namesakes
+
+
+def _are_strangers(
+    first: str, first_known: Mapping[str, str], second: str, second_known: Mapping[str, str], uids: Mapping[str, str]
+) -> bool:
+    """Whether one of two clusters has recorded another cluster in the other's place, and neither knows the other."""
+    opinions = []
+    for known, cluster, own in ((first_known, second, second_known), (second_known, first, first_known)):
+        identities = {uids.get(cluster), own.get(cluster)} - {None, ""}
+        if cluster in known and identities:
+            opinions.append(known[cluster] in identities)
+    return bool(opinions) and not any(opinions)

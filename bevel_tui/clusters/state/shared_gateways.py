@@ -7,11 +7,14 @@ them needs it.
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from ipaddress import ip_network
 from typing import Any
 
 from bevel_tui.clusters.state.removal_order import cluster_of
+from bevel_tui.network.access_effects import is_within
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS
@@ -19,6 +22,7 @@ from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectR
 
 #: origins of a gateway's releases, which networks share
 EDGE = frozenset({"gateways", "own"})
+_RANGES_ANNOTATION = "service.beta.kubernetes.io/load-balancer-source-ranges"
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,13 +134,7 @@ def _with_existing_class(step: Step, shared: OtherNetworks) -> Step:
 def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
     if not isinstance(step, ReleaseStep) or step.origin not in EDGE:
         return step
-    place = (step.namespace, step.release)
-    other_releases = {
-        neighbour.network: release_step
-        for neighbour in shared.neighbours.get(step.cluster, ())
-        for release_step in neighbour.steps
-        if isinstance(release_step, ReleaseStep) and (release_step.namespace, release_step.release) == place
-    }
+    other_releases = _find_other_releases(step, shared)
     if not other_releases:
         return step
     # The owner's chart and values are the basis, so that every network finds the release as planned. Ports and names of all
@@ -147,6 +145,17 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
         values = merge_ports_and_names(values, release_step.values)
     form = {name: getattr(base, name) for name in ("chart_version", "patches", "expects", "earlier", "corrections")}
     return replace(step, values=values, **form)
+
+
+def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, ReleaseStep]:
+    """Return the same release as each other network plans it."""
+    place = (step.namespace, step.release)
+    return {
+        neighbour.network: release_step
+        for neighbour in shared.neighbours.get(step.cluster, ())
+        for release_step in neighbour.steps
+        if isinstance(release_step, ReleaseStep) and (release_step.namespace, release_step.release) == place
+    }
 
 
 def merge_ports_and_names(base: Any, more: Any) -> Any:
@@ -217,6 +226,47 @@ def refuse_taken_ports(steps: Iterable[Step], ports: Mapping[tuple[str, str, str
             details=tuple(problems),
             remedy="Only one of the two networks can run in that cluster. Remove the other one first; its data stays.",
         )
+
+
+def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, network: str) -> None:
+    """Check that each shared gateway accepts only addresses that all of its networks allow.
+
+    `steps` are those of the network alone. A gateway has the ranges of the network that installed it. Raises
+    BevelError(GATEWAY_SHARED).
+    """
+    problems = []
+    for step in steps:
+        if not isinstance(step, ReleaseStep) or step.origin != "gateways" or not step.managed:
+            continue
+        releases = {network: step, **_find_other_releases(step, shared)}
+        wishes = {name: _find_source_ranges(release.values) for name, release in releases.items()}
+        owner = shared.owner(step, network) if shared.owner(step, network) in wishes else network
+        problems += [
+            f"cluster {step.cluster}: network {name} allows only {', '.join(ranges)}, but the gateway follows network "
+            f"{owner} and would accept {', '.join(wishes[owner]) or 'all addresses'}"
+            for name, ranges in wishes.items()
+            if network in (name, owner) and not is_within(wishes[owner], ranges)
+        ]
+    if problems:
+        raise BevelError(
+            Code.GATEWAY_SHARED,
+            "A shared gateway would not enforce the source ranges of one of its networks. Nothing was changed.",
+            details=tuple(problems),
+            remedy="Set the same `exposure.source_ranges` in both presets. To narrow the ranges, first deploy the network "
+            "that the gateway follows. To widen them, deploy that network last. Or use separate clusters.",
+        )
+
+
+def _find_source_ranges(values: Any) -> tuple[str, ...]:
+    """Return the allowed sources in the values of a gateway. The Service's field overrides its annotation."""
+    if not isinstance(values, Mapping):
+        return ()
+    if ranges := values.get("loadBalancerSourceRanges"):
+        return tuple(ranges)
+    if isinstance(text := values.get(_RANGES_ANNOTATION), str):
+        with contextlib.suppress(ValueError):  # Kubernetes refuses such a Service
+            return tuple(str(ip_network(part.strip(), strict=False)) for part in text.split(","))
+    return next(filter(None, map(_find_source_ranges, values.values())), ())
 
 
 def _gateways_by_domain(steps: Iterable[Step]) -> dict[str, ObjectRef]:

@@ -26,7 +26,7 @@ from bevel_tui.clusters.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, 
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
-from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
+from bevel_tui.clusters.state import cluster_identities, inventory, received_bundles, recorded_state
 from bevel_tui.clusters.state.removal_order import (
     cluster_of,
     in_order,
@@ -41,6 +41,7 @@ from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.deploy.compare.foreign_releases import is_removable
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
+from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.deploy.dns.dns_cleanup import has_dns_records, withdraw_records
 from bevel_tui.deploy.install import aggregated_roles, terminating_crds
 from bevel_tui.deploy.install.api_outage import check_response, describe_error, remedy_for, retry_after_outage
@@ -136,6 +137,7 @@ async def _prepare_removal(run: Run) -> Found:
     await run.open({cluster_of(step) for step in removal_order(run.plan.steps)})
     await make_final_plan(run)
     loss_gate.enforce(loss_gate.judge(run.history.renamed_clusters))
+    await _refuse_namesakes(run)
     order = removal_order(_all_steps(run))
     for step in order:
         run.progress.steps.setdefault(step.id, step)
@@ -534,3 +536,22 @@ async def _run_helm(driver: HelmDriver, operation: Operation) -> Outcome:
         await asyncio.wait({task}, timeout=GRACE * 0.8)
         task.cancel()
         raise
+
+
+async def _refuse_namesakes(run: Run) -> None:
+    """Raises BevelError if a context leads to a cluster of another network with the same name."""
+    recorded = {
+        name: recorded_state.recall_uids({name: stored})
+        for name, stored in run.history.config_maps.items()
+        if not stored.inventory_backup and not stored.founding_backup
+    }
+    changes = [
+        IrreversibleChange(
+            kind="use-cluster",
+            subject="a cluster of another network with the same name",
+            cluster=name,
+            words={"network": run.network.name, "context": run.clusters[name].context},
+        )
+        for name in cluster_identities.find_namesakes(recorded, await cluster_identities.read_uids(run.clusters))
+    ]
+    loss_gate.enforce(loss_gate.judge(changes))
