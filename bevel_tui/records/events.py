@@ -170,11 +170,27 @@ class DnsRecord(BaseModel):
     ttl: int = 300
 
 
+class DnsChange(BaseModel):
+    """The records that one name in `zone` should have (`wanted`), and those that it has (`present`; null if unknown).
+
+    `is_private` means that only resolvers know the zone, as with the private zones of a cloud.
+    """
+
+    model_config = ConfigDict(frozen=True, extra="forbid")
+
+    zone: str
+    name: str
+    wanted: tuple[DnsRecord, ...]
+    present: tuple[DnsRecord, ...] | None = None
+    is_private: bool = False
+
+
 class DnsWaiting(Event):
     """The run is waiting for DNS records. The event lists the records to create and the current answer from each server.
 
     `zone` is the DNS zone for the records, or null if the zone is not yet known. `mode` is the DNS mode. `service`
-    (``namespace/name``) and `context` identify the gateway's Service and its kubeconfig context.
+    (``namespace/name``) and `context` identify the gateway's Service and its kubeconfig context. `changes` compares the
+    records with the contents of their zones.
     """
 
     type: Literal["dns-waiting"] = "dns-waiting"
@@ -188,6 +204,7 @@ class DnsWaiting(Event):
     zone: str | None = None
     service: str | None = None
     context: str | None = None
+    changes: tuple[DnsChange, ...] = ()
 
 
 class DnsReady(Event):

@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
+from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, Question, Sight, Try
 from bevel_tui.records import address_names
-from bevel_tui.records.checks import CheckResult, CheckStatus
+from bevel_tui.records.checks import CheckResult, CheckStatus, split_target
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
 
@@ -33,6 +34,7 @@ class LocalResults:
 
     addresses: dict[str, tuple[str, ...]] = field(default_factory=dict)
     certificates: dict[tuple[str, int], str] = field(default_factory=dict)
+    ports: dict[str, set[int]] = field(default_factory=dict)
     dead: set[str] = field(default_factory=set)
     problems: list[CheckResult] = field(default_factory=list)
 
@@ -58,6 +60,9 @@ def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults
         if result.id == "tls-handshake" and "certificate" in result.facts:
             host, _, port = result.target.rpartition(":")
             seen_cluster.certificates[host, int(port)] = result.facts["certificate"]
+        host, port_number = split_target(result.target)
+        if result.id in ("tls-handshake", "protocol") and port_number is not None:
+            seen_cluster.ports.setdefault(host, set()).add(port_number)
         if result.id == "tcp-connect" and result.status == "failed":
             seen_cluster.dead.add(result.target)
         if result.status == "failed":
@@ -172,11 +177,15 @@ def judge(
                         cluster_questions, look.sight, here.get(to, LocalResults())
                     )
     reported_looks = [look for look in looks if only is None or look.cluster == only]
-    paths = [
-        _judge_path(look, to, troubles_by_path, looks, here.get(to, LocalResults()))
-        for look in reported_looks
-        for to in asked
-    ]
+    paths = []
+    for look in reported_looks:
+        for to, cluster_questions in asked.items():
+            local = here.get(to, LocalResults())
+            path = _judge_path(look, to, troubles_by_path, looks, local)
+            if look.sight is not None:
+                facts = describe_hosts(cluster_questions, look.sight, local.ports, local.certificates)
+                path = path.model_copy(update={"facts": facts})
+            paths.append(path)
     return [*(_judge_pod(look) for look in reported_looks), *paths]
 
 
