@@ -14,7 +14,7 @@ import shutil
 import stat
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from datetime import UTC, datetime
+from datetime import UTC, date, datetime
 from importlib import metadata
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -23,6 +23,7 @@ from bevel_tui import __version__, locations
 from bevel_tui.kube import validate_context
 from bevel_tui.kube.contexts import Kubeconfig, read
 from bevel_tui.kube.credentials import uses_plugin
+from bevel_tui.platforms.common.versions.version_facts import list_unreviewed_defaults
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.survey import Answer
@@ -55,6 +56,7 @@ async def examine_machine(
     env = os.environ if environ is None else environ
     answers = [
         *list_versions(),
+        check_defaults(datetime.now(UTC).date()),
         *await check_helm(env),
         *check_kubeconfigs(kubeconfig, env),
         *check_terminal(env),
@@ -79,6 +81,20 @@ def list_versions() -> Iterator[Answer]:
             yield Answer(topic="program", subject=name, status="ok", summary=metadata.version(name))
         except metadata.PackageNotFoundError:
             yield Answer(topic="program", subject=name, status="skipped", summary="not installed")
+
+
+def check_defaults(today: date) -> Answer:
+    """Tell whether the versions that a new network gets were reviewed within six months."""
+    unreviewed = list_unreviewed_defaults(today)
+    if not unreviewed:
+        return Answer(topic="program", subject="default versions", status="ok", summary="reviewed within six months")
+    return Answer(
+        topic="program",
+        subject="default versions",
+        status="warning",
+        summary=f"not reviewed since {max(unreviewed.values())}: {', '.join(unreviewed)}",
+        remedy="Upgrade bevel-tui, or read the advisories of these programs and set platform.version.",
+    )
 
 
 async def check_helm(environ: Mapping[str, str]) -> list[Answer]:

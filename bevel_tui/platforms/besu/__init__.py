@@ -56,6 +56,7 @@ PLATFORM = Platform(
         "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.ethereum.history",
+        "members": "bevel_tui.platforms.ethereum.members",
         "changes": "bevel_tui.platforms.besu.network_changes",
         "early_starts": "bevel_tui.platforms.ethereum.early_starts",
         "certificates": "bevel_tui.platforms.ethereum.certificates",

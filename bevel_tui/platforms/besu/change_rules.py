@@ -8,27 +8,22 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
-from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.history import count_voting
+from bevel_tui.platforms.ethereum.members import VOTE_OUT_FIRST
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
 from bevel_tui.records.effects import GENESIS, Effect, format_value, make_effect
 from bevel_tui.records.network import Network
-
-#: the value for ``--allow-destructive`` that overrules the recorded validators
-VALIDATORS = "validators"
-_VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while they run"
 
 
 def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """The effects for all Ethereum ledgers, and those of Besu's own settings."""
     yield from change_rules.list_effects(past, wanted)
     yield from _find_genesis_changes(read_settings(past.founding), read_settings(wanted))
-    yield from _find_missing_majority(past, wanted)
     yield from _find_allowlist_change(past, wanted)
     old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
@@ -38,21 +33,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
 
 def bound(past: Past, organization: str) -> str | None:
     """An organization with validators cannot move, because its nodes would be removed before the new ones are voted in."""
-    return f"{organization} has validators: {_VOTE_OUT_FIRST}" if organization in count_voting(past) else None
-
-
-def _find_missing_majority(past: Past, wanted: Network) -> Iterator[Effect]:
-    """An organization that has left the preset casts no votes, and a removal needs more than half of the validators."""
-    staying, voting = {organization.name for organization in wanted.organizations}, count_voting(past)
-    names = ", ".join(name for name in voting if name not in staying)
-    total, remaining = sum(voting.values()), sum(count for name, count in voting.items() if name in staying)
-    # without the founder, the ledger begins again
-    if names and founder(past.applied).name in staying and remaining * 2 <= total:
-        reason = (
-            f"the other {remaining} of {total} validators are too few to vote out those of {names}, so the ledger would "
-            f"stop: {_VOTE_OUT_FIRST}"
-        )
-        yield Effect("organizations", names, "removed", "risk", VALIDATORS, reason, "too-few-voters", names)
+    return f"{organization} has validators: {VOTE_OUT_FIRST}" if organization in count_voting(past) else None
 
 
 def _find_allowlist_change(past: Past, wanted: Network) -> Iterator[Effect]:

@@ -10,7 +10,14 @@ from dataclasses import replace
 from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
 from bevel_tui.platforms.ethereum import rpc_interfaces
-from bevel_tui.platforms.ethereum.patch_names import DIRECT_PEERS, SETTINGS_CHECKSUM
+from bevel_tui.platforms.ethereum.patch_names import (
+    DIRECT_PEERS,
+    JAVA_BASE64,
+    PATIENT_LIVENESS,
+    SAVED_POOL,
+    SETTINGS_CHECKSUM,
+    STARTUP_PROBE,
+)
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import Role
@@ -28,6 +35,19 @@ PROXY_PROBE = Correction("rpc-proxy-probe", "A pod counts as ready although its 
 QUICK_FAILOVER = Correction(
     "besu-quick-failover", "A drain, or the loss of a pod of the gateway, can stop the ledger for minutes."
 )
+PATIENT_PROBES = Correction("besu-patient-probes", "Kubernetes restarts a node that starts or answers slowly.")
+KEPT_POOL = Correction("besu-kept-pool", "A node that restarts forgets its pending transactions.")
+SAFE_BASE64 = Correction(
+    "besu-safe-base64",
+    "Java can decode Base64 with code that has the vulnerability CVE-2026-114938.",
+    is_security=True,
+)
+
+_IS_ALIVE = {"httpGet": {"path": "/liveness", "port": rpc_interfaces.HTTP_PORT}, "timeoutSeconds": 10}
+#: half an hour, because a new version may convert the database first
+STARTUP = {**_IS_ALIVE, "periodSeconds": 2, "failureThreshold": 900}
+#: A restart costs the ledger a validator, so only five minutes of silence cause one. The delay is the chart's.
+LIVENESS = {**_IS_ALIVE, "initialDelaySeconds": 180, "periodSeconds": 30, "failureThreshold": 10}
 
 #: Seconds for which a deleted pod keeps working. A budget lets the next node go when the last one is ready, which is before it
 #: has peers and blocks. The proxy stops earlier, so that the node passes on the transactions that it has taken.
@@ -41,6 +61,15 @@ def _mount_one_key(volume: str, folder: str, key: str) -> ContainerChange:
 
 def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:
     """Return the release of a node that bevel-tui has deployed, with its corrections."""
+    step = _correct_containers(network, step, role, has_tessera=has_tessera)
+    # with the former defaults a pod has no DNS name until it is ready, and Besu resolves its peers when it starts
+    probes = (PATIENT_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (PATIENT_LIVENESS,)
+    for correction, patches in ((PATIENT_PROBES, probes), (KEPT_POOL, (SAVED_POOL,)), (SAFE_BASE64, (JAVA_BASE64,))):
+        step = mark_correction(correction, step, replace(step, patches=(*step.patches, *patches)))
+    return step
+
+
+def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:
     besu = f"{step.release}-besu"
     step = mark_correction(RESTART_FOR_SETTINGS, step, replace(step, patches=(*step.patches, SETTINGS_CHECKSUM)))
     with_own_keys = {besu: _mount_one_key("tessera-keys", "/tessera", "tm.pub")} if has_tessera else {}

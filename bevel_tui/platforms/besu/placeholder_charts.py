@@ -9,13 +9,20 @@ from __future__ import annotations
 import hashlib
 import json
 
-from bevel_tui.platforms.besu import allowlist, versions
+from bevel_tui.platforms.besu import allowlist, corrections, versions
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
-from bevel_tui.platforms.ethereum.patch_names import DIRECT_PEERS, DROP_WS_MAPPING, PEERS_VARIABLE, SETTINGS_CHECKSUM
+from bevel_tui.platforms.ethereum.patch_names import (
+    DIRECT_PEERS,
+    DROP_WS_MAPPING,
+    PATIENT_LIVENESS,
+    PEERS_VARIABLE,
+    SETTINGS_CHECKSUM,
+    STARTUP_PROBE,
+)
 from bevel_tui.platforms.ethereum.placeholders import placeholder_charts as ethereum
 from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
     BESU,
@@ -216,6 +223,10 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
         },
         ports={"json-rpc": 8545, "ws": 8546, "graphql": 8547, "rlpx": 30303, "metrics": 9545},
     )
+    if PATIENT_LIVENESS in chart.step.patches:
+        besu["livenessProbe"] = dict(corrections.LIVENESS)
+    if STARTUP_PROBE in chart.step.patches:
+        besu["startupProbe"] = dict(corrections.STARTUP)
     return ethereum.node_set(
         chart,
         BESU,

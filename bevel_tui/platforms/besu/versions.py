@@ -50,6 +50,19 @@ def list_forks(version: Version | None, consensus: str) -> list[str]:
     return [FORKS[0], *(fork for fork in FORKS[1:] if consensus != "clique" and has_change(version, fork))]
 
 
+def find_fork_correction(version: Version | None, fork: str) -> Version | None:
+    """The release to use instead, if this version has the fork but cannot run it as bevel-tui configures it."""
+    for faulty_fork, first, corrected in version_facts.list_fork_faults("besu"):
+        if version is not None and first <= version < corrected and FORKS.index(fork) >= FORKS.index(faulty_fork):
+            return corrected
+    return None
+
+
+def list_working_forks(version: Version | None, consensus: str) -> list[str]:
+    """The forks that a new chain or a new fork can have with this version, the oldest first."""
+    return [fork for fork in list_forks(version, consensus) if find_fork_correction(version, fork) is None]
+
+
 def choose_new_settings(network: Network) -> dict[str, Any]:
     """The newest version that has the network's features, and the newest fork that its version has."""
     besu = read_settings(network)
@@ -59,7 +72,7 @@ def choose_new_settings(network: Network) -> dict[str, Any]:
     newest = version_facts.read_current("besu") if last is None else format_version(last)
     version = (parse_version(besu.version) if "version" in besu.model_fields_set else None) or parse_version(newest)
     # private transactions were not tried with later forks
-    fork = FORKS[0] if besu.transaction_manager == "tessera" else list_forks(version, besu.consensus)[-1]
+    fork = FORKS[0] if besu.transaction_manager == "tessera" else list_working_forks(version, besu.consensus)[-1]
     return {"version": newest, "evm_version": fork}
 
 

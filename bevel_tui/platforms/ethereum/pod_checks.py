@@ -16,7 +16,7 @@ from bevel_tui.platforms.ethereum.tessera_peers_check import judge
 from bevel_tui.reachability.probe_pod.cluster_paths import Look
 from bevel_tui.reachability.probe_pod.script import Question
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.shell import kubectl
+from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import Endpoint
 
 __all__ = ["compare", "judge", "may_heal", "questions"]
@@ -73,7 +73,10 @@ def compare(
 def _restate_answer(look: Look, endpoint: Endpoint, own_id: str, peers: Sequence[str]) -> Iterator[CheckResult]:
     """The results that an open node would give to this machine."""
     name, _, namespace = endpoint.service.partition(":")[0].partition(".")
-    request = f"curl -s -d '{PEERS_REQUEST}' localhost:{ADMINISTRATION_PORT}"
+    # the proxy's image has Node.js, but no curl
+    options = f"{{method:'POST',body:JSON.stringify({PEERS_REQUEST})}}"
+    script = f"fetch('http://127.0.0.1:{ADMINISTRATION_PORT}',{options}).then(r=>r.text()).then(console.log)"
+    request = f"node --eval {quoted(script)}"
     command = f"{kubectl(look.context, namespace)} exec {name}-0 -c {CONTAINER} -- {request}"
     for check, facts in (("protocol", {NODE: own_id}), ("ledger-peers", {PEERS: " ".join(peers)})):
         yield CheckResult(

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.records.network import Network
 
 #: the versions of Bevel's images
@@ -25,11 +26,11 @@ BEVEL_TOOLS = "ghcr.io/hyperledger/bevel-fabric-tools"
 #: followed by ``peer``, ``orderer`` or ``ccenv`` and the version
 MAKERS_PREFIX = "docker.io/hyperledger/fabric-"
 #: Ubuntu with bash, but without curl and jq [fabric-ca: images/fabric-ca/Dockerfile]
-CA_IMAGE = f"{MAKERS_PREFIX}ca:1.5.22"
+CA_IMAGE = f"{MAKERS_PREFIX}ca:{read_current('fabric-ca')}"
 #: Ubuntu with Fabric's programs, Go, bash, curl, jq and openssl, but without kubectl and git [fabric: images/tools/Dockerfile]
 FABRIC_TOOLS_IMAGE = f"{MAKERS_PREFIX}tools:2.5.16"
 #: the line with which Fabric 2.5.16 and 3.1.5 are tested
-COUCHDB_IMAGE = "docker.io/library/couchdb:3.4.3"
+COUCHDB_IMAGE = f"docker.io/library/couchdb:{read_current('couchdb')}"
 CONSOLE_IMAGE = "ghcr.io/hyperledger-labs/fabric-console:v1.0.9-48"
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import date
 from typing import Any
 
 import pytest
@@ -10,12 +11,14 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
-from bevel_tui.plan.build import build
+from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS
 from bevel_tui.platforms.common.versions import version_facts
 from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.survey.doctor import check_defaults
 from tests.platforms.networks import besu
 
 ADDRESS = "0x" + "A1" * 20
@@ -32,7 +35,7 @@ def list_version_patches(step: ReleaseStep) -> set[str]:
 @pytest.mark.parametrize(
     ("settings", "version", "fork"),
     [
-        ({}, "26.10.2", "osaka"),
+        ({}, "26.11.2", "osaka"),
         ({"consensus": "clique"}, "26.2.0", "london"),
         ({"transaction_manager": "tessera"}, "25.5.0", "london"),
         ({"transaction_manager": "tessera", "consensus": "clique"}, "25.5.0", "london"),
@@ -117,8 +120,8 @@ def test_new_pods_use_only_maintained_images_with_fixed_tags() -> None:
 @pytest.mark.parametrize(
     ("settings", "named_version"),
     [
-        ({"version": "23.10.2"}, "26.10.2"),
-        ({"version": "26.8.0"}, "26.10.2"),
+        ({"version": "23.10.2"}, "26.11.2"),
+        ({"version": "26.8.0"}, "26.11.2"),
         ({"consensus": "clique"}, "26.2.0"),
         ({}, None),
         ({"version": "27.1.0"}, None),
@@ -129,3 +132,36 @@ def test_only_an_old_version_gets_a_note(settings: Any, named_version: str | Non
     assert [named_version is not None and named_version in note.partition(")")[2] for note in notes] == [True] * bool(
         named_version
     )
+
+
+@pytest.mark.parametrize(
+    ("settings", "count"),
+    [
+        ({}, 0),
+        ({"version": "26.10.2"}, 3),
+        ({"version": "26.8.0"}, 4),
+        ({"version": "26.10.2", "consensus": "ibft2"}, 1),
+    ],
+)
+def test_advisories_follow_the_version_and_the_settings(settings: Any, count: int) -> None:
+    network = resolve_defaults(besu(platform=settings))
+    assert len(version_facts.list_advisories(network)) == count
+    assert ("26.11.2" in version_facts.describe_advisories(network)) == bool(count)
+
+
+def test_doctor_names_defaults_six_months_after_their_review() -> None:
+    assert check_defaults(date(2027, 1, 1)).status == "ok"
+    late = check_defaults(date(2027, 6, 1))
+    assert (late.status, "fabric 2.5.16" in late.summary, "besu" in late.summary) == ("warning", True, False)
+
+
+@pytest.mark.parametrize(("version", "fork"), [("24.5.1", "london"), ("26.1.0", "london"), ("26.7.1", "prague")])
+def test_a_new_chain_avoids_forks_that_its_version_mishandles(version: str, fork: str) -> None:
+    assert resolve_defaults(besu(platform={"version": version})).platform.evm_version == fork
+
+
+def test_only_a_running_chain_keeps_a_mishandled_fork() -> None:
+    network = besu(platform={"version": "26.7.0", "evm_version": "osaka"})
+    assert build(network, Past.of(network)).steps
+    with pytest.raises(BevelError):
+        refuse_new_network(network)

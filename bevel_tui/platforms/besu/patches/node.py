@@ -10,14 +10,19 @@ from textwrap import indent
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu import allowlist
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
+from bevel_tui.platforms.besu.corrections import LIVENESS, STARTUP
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS, PRIVACY_APIS
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import (
     DIRECT_PEERS,
+    JAVA_BASE64,
     KEYS_ONCE,
+    PATIENT_LIVENESS,
     PEER_RETRY,
     PEERS_VARIABLE,
+    SAVED_POOL,
     SETTINGS_CHECKSUM,
+    STARTUP_PROBE,
     STOP_SIGNAL,
 )
 from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
@@ -39,6 +44,8 @@ if [ "$SECRETS_AVAILABLE" = yes ] && kubectl get configmap $name-address --names
 else
 """
 _NODE = "templates/node-statefulset.yaml"
+#: the line that starts Besu
+_START = r"^( +)exec(?= /opt/besu/|$)"
 _CONFIG = "templates/besu-config-configmap.yaml"
 #: Metadata before 24.5.1 have only a number, which is 1 for Forest [besu: DatabaseMetadata.java]
 _KEEP_FOREST = (
@@ -97,7 +104,7 @@ def drop_removed_options(tree: Tree) -> Tree:
     [besu-node/templates/node-statefulset.yaml, besu-config-configmap.yaml]
     """
     tree = _replace_if_found(tree, _NODE, r" --miner-enabled=false| --Xnat-kube-service-name=\{\{[^}]*\}\}", "")
-    tree = _replace_if_found(tree, _NODE, r"^( +)exec(?= /opt/besu/|$)", rf"\1{_KEEP_FOREST}\n\g<0>")
+    tree = _replace_if_found(tree, _NODE, _START, rf"\1{_KEEP_FOREST}\n\g<0>")
     return _replace_if_found(tree, _CONFIG, r"^ +privacy-onchain-groups-enabled=.*\n", "")
 
 
@@ -183,4 +190,33 @@ def dial_own_nodes_directly(tree: Tree) -> Tree:
         "{{ .Values.node.besu.p2p.port }} >/tmp/static-nodes.json &&\n"
         f"  export {PEERS_VARIABLE}=/tmp/static-nodes.json\n"
     )
-    return _replace_if_found(tree, _NODE, r"^( +)exec(?= /opt/besu/|$)", indent(script, r"\g<1>") + r"\g<0>")
+    return _replace_if_found(tree, _NODE, _START, indent(script, r"\g<1>") + r"\g<0>")
+
+
+@define_patch(PATIENT_LIVENESS, "besu-node")
+def tolerate_slow_answers(tree: Tree) -> Tree:
+    """Replace the chart's liveness probe, which allows one second for an answer. [besu-node/templates/node-statefulset.yaml]"""
+    return _replace_if_found(
+        tree, _NODE, r"^( +)livenessProbe:\n(?:\1 .*\n)+", rf"\1livenessProbe: {json.dumps(LIVENESS)}\n"
+    )
+
+
+@define_patch(STARTUP_PROBE, "besu-node", after=(PATIENT_LIVENESS,))
+def add_startup_probe(tree: Tree) -> Tree:
+    """Keep the liveness probe away from a node that still starts. [besu-node/templates/node-statefulset.yaml]"""
+    return _replace_if_found(tree, _NODE, r"^( +)livenessProbe:", rf"\1startupProbe: {json.dumps(STARTUP)}\n\g<0>")
+
+
+@define_patch(SAVED_POOL, "besu-node", after=(STOP_SIGNAL,))
+def save_pending_transactions(tree: Tree) -> Tree:
+    """Let a node store its pending transactions in its volume when it stops. [besu-node/templates/node-statefulset.yaml]"""
+    return _replace_if_found(tree, _NODE, _START, r"\1export BESU_TX_POOL_ENABLE_SAVE_RESTORE=true\n\g<0>")
+
+
+@define_patch(JAVA_BASE64, "besu-node", after=(STOP_SIGNAL, SAVED_POOL))
+def avoid_native_base64(tree: Tree) -> Tree:
+    """Turn off Java's machine code for Base64. The chart bypasses the entry point of the image, which may do the same.
+
+    [besu-node/templates/node-statefulset.yaml]
+    """
+    return _replace_if_found(tree, _NODE, _START, r'\1export JAVA_OPTS="-XX:-UseBASE64Intrinsics $JAVA_OPTS"\n\g<0>')

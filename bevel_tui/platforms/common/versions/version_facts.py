@@ -7,6 +7,7 @@ all of them counts as maintained.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import date, timedelta
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ from bevel_tui.records.network import Network
 
 #: Begins the names of chart patches without which a version does not start. Adopted releases get them, too
 VERSION_PATCH = "version-"
+_REVIEW_LIFETIME = timedelta(days=183)
 
 
 @cache
@@ -36,13 +38,50 @@ def has_releases(platform: str) -> bool:
 
 
 def read_current(platform: str) -> str:
-    """The version of a new network."""
-    return str(_load_facts()[platform]["current"])
+    """The version that a new network gets of a platform, or of another program in the table ``defaults``."""
+    return str(_load_facts()["defaults"][platform]["version"])
 
 
 def read_image(name: str) -> str:
-    """The full name and tag of an image in the table ``images``."""
-    return str(_load_facts()["images"][name])
+    """The full name and tag of an image in the table ``defaults``."""
+    return f"{_load_facts()['defaults'][name]['repository']}:{read_current(name)}"
+
+
+def list_unreviewed_defaults(today: date) -> dict[str, date]:
+    """The defaults whose last review is more than six months old, each with its version and the day of that review."""
+    return {
+        f"{name} {entry['version']}": entry["reviewed"]
+        for name, entry in _load_facts()["defaults"].items()
+        if today - entry["reviewed"] > _REVIEW_LIFETIME
+    }
+
+
+def list_fork_faults(platform: str) -> list[tuple[str, Version, Version]]:
+    """Triples (fork, first faulty version, first corrected version)."""
+    faults = _load_facts()[platform].get("fork_faults", ())
+    return [(fault["fork"], split_version(fault["first"]), split_version(fault["corrected"])) for fault in faults]
+
+
+def list_advisories(network: Network) -> list[str]:
+    """The names of the published advisories that apply to the version and the settings of a resolved network."""
+    version, choices = parse_version(network.platform.read_version()), {str(value) for _, value in network.platform}
+    return [
+        advisory["name"]
+        for advisory in _load_facts().get(network.platform.type, {}).get("advisories", ())
+        if version is not None and version < split_version(advisory["corrected"])
+        if "only_with" not in advisory or not choices.isdisjoint(advisory["only_with"])
+    ]
+
+
+def describe_advisories(network: Network) -> str:
+    """A sentence that names the advisories of a resolved network, and the way to a corrected version. Empty without any."""
+    names = list_advisories(network)
+    if not names:
+        return ""
+    title, current = _load_facts()[network.platform.type]["title"], read_current(network.platform.type)
+    ended = _find_limit(network, split_version(current))
+    way = f"Set platform.version to {current}, and deploy" if ended is None else f"No upgrade helps: {ended.reason}"
+    return f"{title} {network.platform.read_version()} has security advisories, such as {', '.join(names)}. {way}."
 
 
 @cache
@@ -76,10 +115,15 @@ def describe_maintenance(network: Network) -> Iterator[str]:
         return
     successor = min(release for release in maintained if release > version)
     known = f"{facts['title']} {tag} is no longer maintained (as of {_load_facts()['as_of']})"
-    choices = [str(value) for _, value in network.platform]
-    limits = [limit for limit in read_limits(network.platform.type) if limit.only_with in choices]
-    ended = min((limit for limit in limits if limit.excludes(successor)), key=lambda limit: limit.version, default=None)
+    ended = _find_limit(network, successor)
     if ended is None:
         yield f"{known}; platform.version: {format_version(successor)} has the corrections"
     else:
         yield f"{known}. {ended.reason}, so this network cannot use a version after {format_version(ended.version)}"
+
+
+def _find_limit(network: Network, version: Version) -> Limit | None:
+    """The strictest limit by which a choice of the network excludes a version."""
+    choices = [str(value) for _, value in network.platform]
+    limits = [limit for limit in read_limits(network.platform.type) if limit.only_with in choices]
+    return min((limit for limit in limits if limit.excludes(version)), key=lambda limit: limit.version, default=None)
