@@ -37,6 +37,12 @@ def _platform_reader(field: str) -> Observe:
     return lambda network: getattr(network.platform, field, None)
 
 
+def _read_fixed_block_period(network: Network) -> object:
+    """None if the platform can change it in a running ledger, so that its own rules judge it."""
+    can_change = "block_period" in platform(network.platform.type).kept_settings
+    return None if can_change else getattr(network.platform, "block_period", None)
+
+
 TABLE: tuple[GenesisField, ...] = (
     GenesisField("platform.type", lambda n: n.platform.type, "a different ledger requires a new network", "never"),
     GenesisField("platform.consensus", _platform_reader("consensus"), "the genesis contains the consensus protocol"),
@@ -50,9 +56,7 @@ TABLE: tuple[GenesisField, ...] = (
         _platform_reader("network_id"),
         "nodes with a different ID do not connect to the running nodes",
     ),
-    GenesisField(
-        "platform.block_period", _platform_reader("block_period"), "the genesis contains the time between blocks"
-    ),
+    GenesisField("platform.block_period", _read_fixed_block_period, "the genesis contains the time between blocks"),
     GenesisField("platform.chain", _platform_reader("chain"), "the genesis contains the chain name"),
     GenesisField(
         "platform.bootnodes",

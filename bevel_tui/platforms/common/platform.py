@@ -83,6 +83,9 @@ class Platform(PlatformNaming):
     new_settings: Callable[[Network], Mapping[str, Any]] = lambda network: {}
     """The values that a new network gets for settings that its preset omits, such as the current version. The keys must
     not depend on the network. A running network keeps its values (`network.defaults`)."""
+    kept_settings: Sequence[str] = ()
+    """Rules of the ledger that only an edit changes. A running network keeps its value if the preset omits it, or is a
+    shipped one."""
     proposed_settings: Mapping[str, Any] = field(default_factory=dict)
     """What the wizard writes into a new preset, although a preset that omits it means something else. For a list, it has
     the fields of each entry."""
