@@ -9,9 +9,11 @@ import asyncio
 import os
 import shutil
 import sys
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+import time
+from collections.abc import AsyncIterator, Callable
+from contextlib import aclosing, asynccontextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -31,8 +33,10 @@ from bevel_tui.views.confirmation_text import size
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
     from bevel_tui.records.events import AnyEvent
+    from bevel_tui.ui.deployment.session import StartClusters
     from bevel_tui.views.next_steps import NextStep
     from bevel_tui.views.state import RunView
 
@@ -93,7 +97,6 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
     from bevel_tui.output import short_summary
     from bevel_tui.output.choose_renderer import results
     from bevel_tui.views.next_steps import after, lines
-    from bevel_tui.views.run_panels import without_records
 
     if options.output == "screen" and not shows_screens():
         raise BevelError(Code.USAGE, "-o screen needs a terminal.", remedy="Use -o text or -o jsonl.")
@@ -105,8 +108,10 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
     plan = api.plan(network)
     for source in filter(None, (options.charts, options.gateway_charts)):
         _must_exist(source)
-    if is_local(network) and not options.sandbox:
-        network = await _start_local_clusters(network, preset)
+    start_clusters = partial(_start_local_clusters, preset) if is_local(network) and not options.sandbox else None
+    # a question needs running clusters, and JSON lines begin with run-started
+    if start_clusters is not None and (options.output == "jsonl" or not (options.local or options.yes)):
+        network, start_clusters = await start_clusters(network, None), None
     run_options = RunOptions(
         kubeconfig=options.kubeconfig,
         charts=options.charts,
@@ -125,11 +130,11 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )
     if options.output == "screen":
-        code, view = await _on_screen(preset_file, network, run_options, options)
+        code, view = await _on_screen(preset_file, network, run_options, options, start_clusters)
     else:
         with cancel_on_signals() as cancel:
             async with _open_clusters(network, options) as (network, kubeconfig):
-                events = api.deploy(network, replace(run_options, kubeconfig=kubeconfig), cancel=cancel)
+                events = _deploy(network, replace(run_options, kubeconfig=kubeconfig), cancel, start_clusters)
                 code, view = await show_run(events, options.output, options.color)
     if options.output in ("text", "plain") or (options.output == "screen" and not is_served()):
         steps = after(
@@ -138,14 +143,14 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
             flags=shared.repeat_options(options.own),
             kubeconfig=options.kubeconfig,
             rehearsal=options.sandbox,
-            records_missing=any(without_records(view)),
+            records_missing=bool(view.list_missing_domains()),
             checks=view.checks,
             network=None if options.sandbox else network,
         )
         if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
             short_summary.write(results(colour=options.color), view, view.finished, (*onto_path(), *steps[:1]))
         else:
-            write_summary(view, options.color, lines((*onto_path(), *steps)))
+            write_summary(view, options.color, lines((*onto_path(), *steps)), is_short=options.output != "plain")
     return code
 
 
@@ -163,7 +168,11 @@ def onto_path() -> tuple[NextStep, ...]:
 
 
 async def _on_screen(
-    preset: str | None, network: Network, run_options: RunOptions, options: Deployment
+    preset: str | None,
+    network: Network,
+    run_options: RunOptions,
+    options: Deployment,
+    start_clusters: StartClusters | None,
 ) -> tuple[int, RunView]:
     """Show the run on a screen. Simulated clusters stay until the user leaves it. Raises BevelError."""
     from bevel_tui import settings
@@ -178,6 +187,7 @@ async def _on_screen(
         options=run_options,
         preset=preset,
         clusters=clusters,
+        start_clusters=start_clusters,
         flags=shared.repeat_options(options.own),
         rehearsal=options.sandbox,
     )
@@ -199,7 +209,23 @@ async def _open_clusters(network: Network, options: Deployment) -> AsyncIterator
         yield simulated
 
 
-async def _start_local_clusters(network: Network, preset: str) -> Network:
+async def _deploy(
+    network: Network, run_options: RunOptions, cancel: Cancellation, start_clusters: StartClusters | None
+) -> AsyncIterator[AnyEvent]:
+    """The events of a deployment, after those of starting its clusters."""
+    from bevel_tui.views.preparation import Preparation
+
+    if start_clusters is not None:
+        preparation = Preparation(partial(start_clusters, network), cancel)
+        async for event in preparation.follow():
+            yield event
+        network = preparation.result
+    async with aclosing(api.deploy(network, run_options, cancel=cancel)) as events:
+        async for event in events:
+            yield event
+
+
+async def _start_local_clusters(preset: str, network: Network, emit: Callable[[AnyEvent], None] | None) -> Network:
     """Create or start the clusters, and return the network to deploy. Raises BevelError.
 
     A name cannot have edits, so it stands for the preset that the clusters store, with what other commands have added.
@@ -207,8 +233,15 @@ async def _start_local_clusters(network: Network, preset: str) -> Network:
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.local.containers import start_clusters
     from bevel_tui.output.text_stream import Paper
+    from bevel_tui.records.events import Notice
 
-    await start_clusters(network, Paper(sys.stderr).line)
+    def warn(text: str) -> None:
+        if emit is None:
+            Paper(sys.stderr).line(text)
+        else:
+            emit(Notice(time=time.time(), level="warning", text=text.removeprefix("warning: ")))
+
+    await start_clusters(network, warn, emit)
     return (await read_deployed(network) if shared.is_name(preset, network) else None) or network
 
 
@@ -238,8 +271,8 @@ async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> 
     return finished.exit_code, view
 
 
-def write_summary(view: RunView, color: str, next_steps: tuple[str, ...]) -> None:
+def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:
     from bevel_tui.output.choose_renderer import results
     from bevel_tui.output.summary import write
 
-    write(results(colour=color), view, next_steps=next_steps)
+    write(results(colour=color), view, next_steps=next_steps, is_short=is_short)

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from bevel_tui.output import checks
 from bevel_tui.output.choose_renderer import results as paper_of_results
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import about, ordered
+from bevel_tui.views.host_rows import is_bad
+from bevel_tui.views.problems import from_check
 from bevel_tui.views.state_labels import style, word
 from bevel_tui.views.time_formats import time_of_day
 
@@ -47,13 +50,8 @@ class CheckWatcher:
         for result in ordered(changed_results):
             was = previous_results.get((result.id, result.cluster, result.target, result.vantage))
             self._line(result, f"{word(was.status)} -> {word(result.status)}" if was else f"new, {word(result.status)}")
-            if result.status in ("failed", "warning"):
-                if result.remedy:
-                    self._paper.line(f"      remedy: {result.remedy}")
-                for fact in result.evidence:
-                    self._paper.line((f"      {fact}", "dim"))
         for result in ordered(removed_results):
-            self._line(result, "removed")
+            self._line(result, "removed", is_current=False)
         if changed_results or removed_results:
             self._paper.line(f"{self._time()}  Checks: {checks.counts_in_words(results)}")
 
@@ -63,13 +61,14 @@ class CheckWatcher:
             self._trouble = words
             self._paper.line((f"{self._time()}  {words}", style("failed")))
 
-    def _line(self, result: CheckResult, what: str) -> None:
+    def _line(self, result: CheckResult, what: str, *, is_current: bool = True) -> None:
         vantage = "" if result.vantage == "here" else f" from {result.vantage}"
-        self._paper.line(
-            f"{self._time()}  ",
-            (what, style(result.status)),
-            f"  {result.cluster}{vantage}  {result.id}  {about(result)}",
-        )
+        heading = (f"{self._time()}  {what}", style(result.status))
+        sentence = f"  {result.cluster}{vantage}  {result.id}  {about(result)}"
+        if is_current and is_bad(result.status):
+            self._paper.problem(replace(from_check(result), cause=sentence, places=()), heading=heading)
+        else:
+            self._paper.line(heading, sentence)
 
     def _time(self) -> str:
         return time_of_day(self._now(), None)

@@ -1,25 +1,131 @@
-"""The output of `bevel-tui check`: tables or JSON.
+"""The output of `bevel-tui check`: the reachability table, a list of all checks, or JSON.
 
-The table of connections shows how each cluster reaches the gateways of the others. A row is the cluster of the pod that
-tested, a column the tested gateway. The row ``here`` is this machine.
+The table fits one screen, also if many checks fail. `-o wide` has every check with its evidence, and the connections
+between the clusters: a row is the cluster of the pod that tested, a column the tested gateway.
 """
 
 from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import groupby
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.views.checks import about, cells, choose_ledger_state, ledger, ordered, place
-from bevel_tui.views.state_labels import Span, clean, glyph, style, word
+from bevel_tui.views import host_table
+from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
+from bevel_tui.views.host_rows import is_bad, list_rows_by_origin
+from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.state_labels import Line, Span, clean, glyph, plural, style, word
+from bevel_tui.views.text_width import Canvas, wrap
+
+JSON_VERSION = 1
+
+_ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
+#: lines of a small terminal that remain beside the Ledger line, the counts and the shell's prompt
+_SCREEN = 19
+#: the most lines of the table, with and without a failure
+_SHORT_TABLE, _LONG_TABLE = 8, 24
 
 
-def write(paper: Paper, results: Sequence[CheckResult]) -> None:
+def verdict(results: Iterable[CheckResult]) -> ExitCode:
+    """0 if no check has failed, 5 otherwise. Warnings do not count."""
+    return ExitCode.UNREACHABLE if any(result.status == "failed" for result in results) else ExitCode.OK
+
+
+def counts_in_words(results: Iterable[CheckResult], only: Sequence[str] = _ORDER) -> str:
+    """``26 ok, 1 warning, 2 failed``."""
+    counts = Counter(result.status for result in results)
+    return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state] and state in only) or "none"
+
+
+def text(paper: Paper, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False) -> None:
+    """Print the answer, the table and the problems. `wide` prints each check instead."""
+    if wide:
+        _print_all(paper, results, simulated)
+    else:
+        print_reachability(paper, results)
+    note = "; simulated clusters" if simulated and not wide else ""
+    paper.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each'}")
+
+
+def print_reachability(paper: Paper, results: Sequence[CheckResult]) -> None:
+    """Print the answer, the Ledger line, the table from the first origin with a failure, and the first problems."""
+    canvas = Canvas(paper.width - 1 if paper.width else 79, unicode=paper.unicode)
+    rows_by_origin = list_rows_by_origin(results)
+    answer = host_table.draw_answer(rows_by_origin, canvas)
+    table = _draw_table(rows_by_origin, canvas)
+    for line in answer:
+        paper.line(*line)
+    ledger_line(paper, results)
+    for line in table:
+        paper.line(*line)
+    room = _SCREEN - len(answer) - len(table)
+    problems = host_table.list_check_problems(results)
+    for number, problem in enumerate(problems):
+        room -= len(draw_problem(problem, canvas, evidence=False))
+        if number and room < 0:
+            paper.line((f"  and {plural(len(problems) - number, 'more problem')}", "bold"))
+            break
+        paper.problem(problem, evidence=False)
+
+
+def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:
+    if not any(row.host for rows in rows_by_origin.values() for row in rows):
+        return []
+    states = {origin: host_table.judge_origin(rows) for origin, rows in rows_by_origin.items()}
+    shown = min(states, key=lambda origin: states[origin] != "failed")
+    rows = [row for row in rows_by_origin[shown] if row.host]
+    most = _SHORT_TABLE if "failed" in states.values() else _LONG_TABLE
+    table = host_table.draw_table(rows, canvas)
+    if len(table) > most:
+        table = host_table.draw_table(rows, canvas, folds=True)
+    lines = [entry.line for entry in table]
+    if len(lines) > most:
+        last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
+        hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
+        lines = [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
+    title: list[Span] = [(f"From {host_table.name_origin(shown)}", "bold")]
+    others = [origin for origin in states if origin != shown]
+    title += [("   also from", "dim")] if others else []
+    for origin in others:
+        title += [("  ", ""), host_table.draw_origin(origin, rows_by_origin[origin], canvas)]
+    return [(), *wrap(canvas, *title), *(lines if rows else ()), ()]
+
+
+def _print_all(paper: Paper, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
+    width = max((len(result.id) for result in results), default=0)
+    for cluster in dict.fromkeys(result.cluster for result in results):
+        paper.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
+        for result in ordered(result for result in results if result.cluster == cluster):
+            _print_result(paper, result, width)
+        paper.line("")
+    if cells(results):
+        print_matrix(paper, results)
+        paper.line("")
+    ledger_line(paper, results)
+
+
+def _print_result(paper: Paper, result: CheckResult, width: int) -> None:
+    has_run = result.status != "skipped"
+    took = f" ({1000 * result.duration:.0f} ms)" if has_run and result.duration else ""
+    vantage = f" [from {result.vantage}]" if result.vantage != "here" else ""
+    heading = (f"{glyph(result.status, unicode=paper.unicode)} {word(result.status):<7}  ", style(result.status))
+    sentence = f"{result.category:<11}{result.id:<{width}}  {about(result)}{vantage}{took}"
+    if is_bad(result.status):
+        paper.problem(replace(from_check(result), cause=sentence, places=()), heading=heading, indent=2)
+    else:
+        paper.line("  ", heading, sentence)
+        for fact in result.evidence if has_run else ():
+            paper.line((f"    | {fact}", "dim"))
+    if has_run and result.phases:
+        paper.line((f"    | {format_phases(result.phases)}", "dim"))
+
+
+def print_matrix(paper: Paper, results: Sequence[CheckResult]) -> None:
     """Print the table of connections; nothing if no pod has tested. Long cluster names become numbers."""
     matrix = cells(results)
     if not matrix:
@@ -44,51 +150,6 @@ def write(paper: Paper, results: Sequence[CheckResult]) -> None:
         paper.line(*spans)
 
 
-JSON_VERSION = 1
-
-_ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
-#: up to this many similar checks have a row each
-FEW = 2
-#: the most other targets that a shared problem names
-NAMED = 4
-#: phases of a connection, in order
-_PHASES = ("resolve", "connect", "tls", "first-byte")
-
-
-def verdict(results: Iterable[CheckResult]) -> ExitCode:
-    """0 if no check has failed, 5 otherwise. Warnings do not count."""
-    return ExitCode.UNREACHABLE if any(result.status == "failed" for result in results) else ExitCode.OK
-
-
-def counts_in_words(results: Iterable[CheckResult], only: Sequence[str] = _ORDER) -> str:
-    """``26 ok, 1 warning, 2 failed``."""
-    counts = Counter(result.status for result in results)
-    return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state] and state in only) or "none"
-
-
-def text(paper: Paper, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False) -> None:
-    """Print a table for each cluster. The order is that of a connection; problems have their evidence and remedy below.
-
-    Many similar checks share a row. `wide` shows each of them, with category, phases and evidence. The table of
-    connections follows.
-    """
-    folded = False
-    for cluster in dict.fromkeys(result.cluster for result in results):
-        paper.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
-        cluster_results = [result for result in results if result.cluster == cluster]
-        width = max(len(result.id) for result in cluster_results)
-        for _, same in groupby(sorted(cluster_results, key=place), key=lambda result: result.id):
-            for result, similar_results in _fold_similar(list(same), wide=wide):
-                folded |= bool(similar_results)
-                _print_result(paper, result, width, wide=wide, others=similar_results)
-        paper.line("")
-    if cells(results):
-        write(paper, results)
-        paper.line("")
-    ledger_line(paper, results)
-    paper.line(f"Checks: {counts_in_words(results)}{'; -o wide lists each' if folded else ''}")
-
-
 def ledger_line(paper: Paper, results: Sequence[CheckResult]) -> None:
     """Print whether the ledger works; nothing if no node was asked."""
     ledger_result = ledger(results)
@@ -109,41 +170,6 @@ def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, Any]]:
         }
         for line in lines
     ]
-
-
-def problems(paper: Paper, results: Sequence[CheckResult]) -> None:
-    """Failed checks and warnings only, with evidence and remedy."""
-    bad = [result for result in results if result.status in ("failed", "warning")]
-    width = max((len(result.id) for result in bad), default=0)
-    for result, similar_results in _fold_similar(
-        sorted(bad, key=lambda r: (r.status != "failed", r.cluster, place(r)))
-    ):
-        _print_result(paper, result, width, cluster=True, others=similar_results)
-
-
-def _fold_similar(
-    rows: Sequence[CheckResult], *, wide: bool = False
-) -> Iterator[tuple[CheckResult, tuple[CheckResult, ...]]]:
-    """The rows to print, each with the checks that it stands for. More than `FEW` similar checks share a row."""
-    alike: dict[tuple[object, ...], list[CheckResult]] = {}
-    for result in rows:
-        alike.setdefault(_similarity_key(result), []).append(result)
-    for result in rows:
-        group = alike[_similarity_key(result)]
-        if wide or len(group) <= FEW:
-            yield result, ()
-        elif result is group[0]:
-            yield result, tuple(group[1:])
-
-
-def _similarity_key(result: CheckResult) -> tuple[object, ...]:
-    """The values that two results must share to be printed as one."""
-    kind = (result.status, result.id, result.cluster)
-    if result.status in ("ok", "skipped"):
-        return kind
-    if result.status == "warning" and result.code:  # each target has other evidence, such as its certificate
-        return (*kind, result.code, result.remedy)
-    return (*kind, result.code, result.evidence, result.remedy, result.command)
 
 
 def document(
@@ -176,43 +202,3 @@ def to_json(
 ) -> str:
     """`document` as text. With `indent` None it is one line."""
     return json.dumps(document(results, network=network, simulated=simulated, exit_code=exit_code), indent=indent)
-
-
-def phases_in_words(phases: Mapping[str, float]) -> str:
-    """``resolve 3, connect 1, tls 12 ms``; empty without times."""
-    phase_names = [name for name in _PHASES if name in phases] + sorted(set(phases) - set(_PHASES))
-    return ", ".join(f"{name} {1000 * phases[name]:.0f}" for name in phase_names) + (" ms" if phase_names else "")
-
-
-def _print_result(
-    paper: Paper,
-    result: CheckResult,
-    width: int,
-    *,
-    cluster: bool = False,
-    wide: bool = False,
-    others: Sequence[CheckResult] = (),
-) -> None:
-    """Print a result. `others` are the checks that it stands for."""
-    took = f" ({1000 * result.duration:.0f} ms)" if result.status != "skipped" and result.duration else ""
-    took = f", and {len(others)} more" if others else took
-    cluster_prefix = f"{result.cluster}  " if cluster else ""
-    kind = f"{result.category:<11}" if wide else ""
-    vantage = f" [from {result.vantage}]" if wide and result.vantage != "here" else ""
-    paper.line(
-        (f"  {glyph(result.status, unicode=paper.unicode)} {word(result.status):<7}  ", style(result.status)),
-        f"{kind}{cluster_prefix}{result.id:<{width}}  {about(result)}{vantage}{took}",
-    )
-    if wide and result.phases and result.status != "skipped":
-        paper.line((f"      {phases_in_words(result.phases)}", "dim"))
-    if result.status in ("failed", "warning"):
-        if others:
-            similar_targets = ", ".join(similar_result.target for similar_result in others[:NAMED])
-            paper.line((f"      the same: {similar_targets}{' ...' if len(others) > NAMED else ''}", "dim"))
-        if result.remedy:
-            paper.line(f"      remedy: {result.remedy}")
-        if result.command and result.command not in (result.remedy or ""):
-            paper.line(f"      run: {result.command}")
-    if result.status in ("failed", "warning") or (wide and result.status == "ok"):
-        for fact in result.evidence:
-            paper.line((f"      {fact}", "dim"))

@@ -186,7 +186,8 @@ class Lines(Renderer):
             self._more(f"remedy: {event.remedy}")
 
     def _applied(self, event: ReleaseApplied) -> None:
-        source = "a placeholder chart" if event.stand_in else event.chart_source
+        source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
+        source = "a placeholder chart" if event.stand_in else source
         revision = f", revision {event.revision}" if event.revision is not None else ""
         whence = f" from {source}" if source else ""  # a removal has no chart source
         text = f"{event.action} {event.release}: {event.chart} {event.chart_version}{whence}{revision}"

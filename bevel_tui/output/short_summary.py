@@ -15,9 +15,10 @@ from bevel_tui.output.checks import counts_in_words
 from bevel_tui.output.summary import describe_verdict
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.events import RunFinished
-from bevel_tui.views.checks import ledger
+from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.host_rows import list_rows_by_origin
+from bevel_tui.views.host_table import state_answer
 from bevel_tui.views.next_steps import NextStep
-from bevel_tui.views.run_panels import without_records
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import clean, glyph, plural
 
@@ -53,7 +54,7 @@ def is_short(view: RunView) -> bool:
     """Whether the run leaves the user nothing to repair, so that the short form says enough."""
     finished = view.finished
     return (
-        view.command == "deploy" and finished is not None and not finished.exit_code and not any(without_records(view))
+        view.command == "deploy" and finished is not None and not finished.exit_code and not view.list_missing_domains()
     )
 
 
@@ -68,8 +69,11 @@ def write(
         changes,
         _Section(
             "Ledger",
-            [f"{glyph(proof.status, unicode=paper.unicode)} {proof.summary}"] if (proof := ledger(view.checks)) else [],
+            [f"{glyph(choose_ledger_state(proof), unicode=paper.unicode)} {proof.summary}"]
+            if (proof := ledger(view.checks))
+            else [],
         ),
+        _Section("Names", _describe_names(view, paper)),
         _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
         warnings,
         addresses,
@@ -87,6 +91,11 @@ def write(
             paper.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
 
 
+def _describe_names(view: RunView, paper: Paper) -> list[str]:
+    state, sentence = state_answer(list_rows_by_origin(view.checks))
+    return [f"{glyph(state, unicode=paper.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
+
+
 def _describe_simulation(view: RunView) -> list[str]:
     if not view.simulated:
         return []
@@ -99,7 +108,7 @@ def _list_changes(view: RunView) -> list[str]:
     actions = Counter(step.applied.action for step in view.steps.values() if step.applied is not None)
     releases = ", ".join(f"{plural(count, 'release')} {_ACTIONS.get(name, name)}" for name, count in actions.items())
     has_changed = any(
-        step.state == "ok" and step.kind not in ("check", "address", "dns") for step in view.steps.values()
+        step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
     )
     return [releases or ("objects, but no release" if has_changed else "nothing"), *effects]
 

@@ -3,41 +3,56 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from bevel_tui.output import checks
-from bevel_tui.output.checks import counts_in_words, ledger_line, problems
+from bevel_tui.output.checks import counts_in_words, ledger_line
 from bevel_tui.output.text_stream import Paper
-from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
+from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
-from bevel_tui.views.run_panels import without_records
-from bevel_tui.views.run_parts import BAD, StepView, refused
+from bevel_tui.views.problems import from_run
+from bevel_tui.views.run_parts import BAD
+from bevel_tui.views.run_problems import list_run_problems, list_step_problems
+from bevel_tui.views.run_progress import count_steps, state_result
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Span, clean, glyph, plural, style, word
+from bevel_tui.views.state_labels import Span, clean, few, glyph, plural, style, word
 from bevel_tui.views.time_formats import duration
 
-_DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
 
+def write(paper: Paper, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
+    """Print the summary of a finished run. `next_steps` are commands.
 
-def write(paper: Paper, view: RunView, *, next_steps: Sequence[str] = ()) -> None:
-    """Print the summary of a finished run. `next_steps` are commands."""
+    `is_short`: print only what went wrong, each cause once. Otherwise the summary has every step, endpoint and time.
+    """
     finished = view.finished
     if finished is None:
         return
+    if is_short:
+        paper.line(*describe_verdict(paper, view, finished))
+        _print_failures(paper, view, finished)
+        _print_missing_records(paper, view)
+        if any(check.status == "failed" for check in view.checks):
+            paper.line("")
+            checks.print_reachability(paper, view.checks)
+        _print_next_steps(paper, next_steps)
+        return
     _print_headline(paper, view, finished)
-    _print_failures(paper, view, finished)
+    _print_failed_steps(paper, view, finished)
     _print_missing_records(paper, view)
     _print_endpoints(paper, finished, simulated=bool(view.simulated))
     if view.checks:
         paper.line("")
         ledger_line(paper, view.checks)
         paper.line(("Checks", "bold"), f"  {counts_in_words(view.checks)}")
-        problems(paper, view.checks)
+        for problem in list_check_problems(view.checks):
+            paper.problem(problem, indent=2)
         if any(state != "skipped" for row in cells(view.checks).values() for state in row.values()):
             paper.line("")
-            checks.write(paper, view.checks)
+            checks.print_matrix(paper, view.checks)
     _print_times(paper, view, finished)
     _print_next_steps(paper, next_steps)
 
@@ -46,11 +61,7 @@ def closing(
     paper: Paper, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
 ) -> None:
     """Print a short summary after a full screen has closed: the result, the files, and the next commands."""
-    if view.finished is not None:
-        _print_headline(paper, view, view.finished)
-        if view.finished.exit_code != 0:
-            _print_failures(paper, view, view.finished)
-            _print_missing_records(paper, view)
+    write(paper, view, is_short=True)
     for name, path in (("Preset", preset), ("Report", report and report / "report.html")):
         if path is not None:
             paper.line((f"{name:<8}", "bold"), str(path))
@@ -59,7 +70,7 @@ def closing(
 
 def _print_missing_records(paper: Paper, view: RunView) -> None:
     """Repeat the DNS records that somebody has to create. The messages about them are out of sight by now."""
-    for event in without_records(view):
+    for event in view.list_missing_domains():
         if event.mode == "manual":
             paper.line("")
             note = " (simulated: you do not need to create them)" if view.simulated else ""
@@ -78,39 +89,8 @@ def _print_next_steps(paper: Paper, next_steps: Sequence[str]) -> None:
 
 def describe_verdict(paper: Paper, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
     """The sign and the sentence that begin every summary."""
-    took = duration(finished.duration)
-    past_participle = _DONE.get(view.command, "done")
-    network_text = f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
-    if any(notice.code == OTHERS_STAY for notice in view.notices):
-        network_text = f"Your part of network {view.network}"
-    if not view.network:
-        network_text = "The run"
-    sentences: dict[str, str] = {
-        "ok": f"{network_text} is {past_participle}{' and reachable' if _is_reachable(view) else ''}, after {took}.",
-        "unreachable": f"{network_text} is {past_participle}, but some checks failed: {counts_in_words(view.checks, ('failed',))}.",
-        "failed": f"{network_text} is not {past_participle}: the run failed after {took}.",
-        "timed-out": f"{network_text} is not {past_participle}: the time limit was reached after {took}.",
-        "interrupted": f"{network_text} is not {past_participle}: interrupted after {took}.",
-        "unusable": f"{network_text} is not {past_participle}.",
-    }
-    state = "ok" if finished.exit_code == 0 else "cancelled" if finished.outcome == "interrupted" else "failed"
-    staying = [step for step in view.steps.values() if step.kind == "release" and step.kept_by is not None]
-    if view.command == "destroy" and finished.outcome == "ok" and staying:
-        state = "warning"
-        sentences["ok"] = (
-            f"{network_text} is still partly running: other programs manage {plural(len(staying), 'release')}."
-        )
-    if finished.was_deployed:
-        begin = f"{network_text} was not fully updated, but it is still deployed"
-        sentences |= {
-            "failed": f"{begin}: the run failed after {took}.",
-            "timed-out": f"{begin}: the time limit was reached after {took}.",
-            "interrupted": f"{begin}: interrupted after {took}.",
-        }
-    if refused(finished):
-        sentences[finished.outcome] = f"{network_text} could not be {past_participle}. Nothing was changed."
-        sentences["interrupted"] = f"Interrupted. {network_text} was not changed."
-    return (f"{glyph(state, unicode=paper.unicode)} ", style(state)), (sentences[finished.outcome], "bold")
+    state, sentence = state_result(view, finished)
+    return (f"{glyph(state, unicode=paper.unicode)} ", style(state)), (sentence, "bold")
 
 
 def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
@@ -119,59 +99,45 @@ def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
         paper.line(f"  simulated clusters: {', '.join(view.simulated)}; no containers were started")
     placeholders = [s.label for s in view.steps.values() if s.applied is not None and s.applied.stand_in]
     if placeholders:
-        shown_names = tuple(dict.fromkeys(placeholders))[:4]
-        other_count = sum(name not in shown_names for name in placeholders)
-        more = f" and {other_count} more" if other_count else ""
-        paper.line(f"  placeholder charts: {plural(len(placeholders), 'release')} ({', '.join(shown_names)}{more})")
-
-
-def _is_reachable(view: RunView) -> bool:
-    return view.command == "deploy" and any(check.status == "ok" and check.id == "protocol" for check in view.checks)
+        names = few(tuple(dict.fromkeys(placeholders)), 4)
+        paper.line(f"  placeholder charts: {plural(len(placeholders), 'release')}, named {names}")
 
 
 def _print_failures(paper: Paper, view: RunView, finished: RunFinished) -> None:
+    for problem in list_run_problems(view):
+        paper.line("")
+        paper.problem(problem)
+    if view.steps and finished.outcome not in ("ok", "unreachable"):
+        paper.line("")
+        paper.line(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
+
+
+def _print_failed_steps(paper: Paper, view: RunView, finished: RunFinished) -> None:
+    """The form of `-o plain`, which scripts search: each failed step, then ``cause:`` and ``remedy:``."""
     failed = [step for step in view.steps.values() if step.state in BAD]
-    has_printed = False
+    heading = ("  cause:  ", "")
     for step in failed:
-        has_printed = True
+        sign = (f"{glyph(step.state, unicode=paper.unicode)} ", style(step.state))
         paper.line("")
         paper.line(
-            _step_sign(paper, step),
-            (f"{step.cluster}/{step.label}", "bold"),
-            f"  {word(step.state)} after {duration(step.duration)}",
+            sign, (f"{step.cluster}/{view.name(step)}", "bold"), f"  {word(step.state)} after {duration(step.duration)}"
         )
-        if step.reason:
-            paper.line(f"  cause:  {step.reason}", hang=10)
-        for finding in step.findings:
-            namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
-            if finding.cause != step.reason:
-                paper.line(
-                    f"  found:  {finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
-                )
-        remedies = dict.fromkeys([*(f.remedy for f in step.findings), *([step.remedy] if step.remedy else [])])
-        for remedy in remedies:
-            paper.line(f"  remedy: {remedy}", hang=10)
-        for fact in dict.fromkeys(fact for finding in step.findings for fact in finding.evidence):
-            paper.line((f"  detail: {fact}", "dim"), hang=10)
-    if finished.error and not has_printed and finished.outcome != "interrupted":  # the user knows the cause
+        for problem in list_step_problems(step):
+            paper.problem(replace(problem, cause=_add_code(problem), places=()), heading=heading, evidence=False)
+            for fact in problem.evidence:
+                paper.line((f"  detail: {fact}", "dim"), hang=10)
+    if finished.error and not failed and finished.outcome != "interrupted":  # the user knows the cause
+        problem = from_run(finished)
         paper.line("")
-        cause, *facts = finished.error.splitlines()
-        paper.line(f"  cause:  {cause}{f' [{finished.code}]' if finished.code else ''}")
-        for fact in facts:
-            paper.line(f"          - {fact}")
-        if finished.remedy:
-            first_line, *further_lines = finished.remedy.splitlines()
-            paper.line(f"  remedy: {first_line}")
-            for line in further_lines:
-                paper.line(f"          {line.strip()}")
-    still = [step for step in view.steps.values() if step.state in ("skipped", "cancelled")]
-    if still and finished.exit_code != 0:
+        paper.problem(replace(problem, cause=_add_code(problem)), heading=heading)
+    unfinished = [step for step in view.steps.values() if step.state in ("skipped", "cancelled")]
+    if unfinished and finished.exit_code != 0:
         paper.line("")
-        paper.line(f"  not started or not finished: {plural(len(still), 'step')}")
+        paper.line(f"  not started or not finished: {plural(len(unfinished), 'step')}")
 
 
-def _step_sign(paper: Paper, step: StepView) -> Span:
-    return (f"{glyph(step.state, unicode=paper.unicode)} ", style(step.state))
+def _add_code(problem: Problem) -> str:
+    return f"{problem.cause} [{problem.code}]" if problem.code else problem.cause
 
 
 def _print_endpoints(paper: Paper, finished: RunFinished, *, simulated: bool) -> None:
@@ -215,7 +181,7 @@ def _print_times(paper: Paper, view: RunView, finished: RunFinished) -> None:
     paper.line("")
     path = finished.critical_path
     over = f" (critical path: {duration(path)})" if path else ""
-    paper.line(("Time", "bold"), f"    {duration(finished.duration)}{over}")
+    paper.line(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
     slowest = sorted((s for s in view.steps.values() if s.state == "ok"), key=lambda s: -s.duration)[:3]
     if slowest and slowest[0].duration >= 1:
         for number, step in enumerate(slowest):

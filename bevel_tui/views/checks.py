@@ -6,7 +6,7 @@ The table is made from the results of the check ``cluster-path``: `vantage` is t
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.checks import CATEGORIES, CheckResult, CheckStatus
 
@@ -101,3 +101,13 @@ def list_exposures(results: Iterable[CheckResult]) -> list[CheckResult]:
 def is_closable(results: Iterable[CheckResult]) -> bool:
     """Whether `bevel-tui close` removes one of the exposures. Only those have a command."""
     return any(result.command for result in list_exposures(results))
+
+
+#: phases of a connection, in order
+_PHASES = ("resolve", "connect", "tls", "first-byte")
+
+
+def format_phases(phases: Mapping[str, float]) -> str:
+    """``resolve 3, connect 1, tls 12 ms``; empty without times."""
+    names = [name for name in _PHASES if name in phases] + sorted(set(phases) - set(_PHASES))
+    return ", ".join(f"{name} {1000 * phases[name]:.0f}" for name in names) + (" ms" if names else "")

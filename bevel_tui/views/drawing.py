@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -26,6 +26,8 @@ _NODE_SIGNS = {
 _WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting", "cancelled", PLANNED, "absent", "skipped", "ok", "stopped")  # fmt: skip
 #: cells: the narrowest and the widest box, the arrows between two boxes, and the line that joins more boxes
 _NARROWEST, _WIDEST, _ARROWS, _MARGIN = 18, 48, 9, 1
+#: cells that a box needs for a topic and its note, such as a domain
+_TOPIC_BOX = 36
 
 
 class Node(NamedTuple):
@@ -36,11 +38,13 @@ class Node(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """A part of a deployment as a user knows it, such as ``DNS``."""
+    """A part of a deployment as a user knows it, such as ``DNS``. `count` replaces the `note` in a table."""
 
     title: str
     state: str
     note: str = ""
+    nodes: tuple[Node, ...] = ()
+    count: str = ""
 
 
 class Part(NamedTuple):
@@ -77,11 +81,19 @@ class ClusterBox:
 
 @dataclass(frozen=True, slots=True)
 class Drawing:
-    """`links` has the state of each tested connection, by the names of the clusters (from, to)."""
+    """`links` has the state of each tested connection, by the names of the clusters (from, to).
+
+    `topics` are the titles of all phases, in order. A drawing with topics becomes a table if its boxes do not fit.
+    """
 
     clusters: tuple[ClusterBox, ...] = ()
     links: Mapping[tuple[str, str], str] = field(default_factory=dict)
     caption: str = ""
+    topics: tuple[str, ...] = ()
+
+    def with_links(self, links: Mapping[tuple[str, str], str]) -> Drawing:
+        """The same network with other results for its connections."""
+        return replace(self, links=links)
 
 
 class Picture(NamedTuple):
@@ -131,6 +143,8 @@ def draw(drawing: Drawing, canvas: Canvas, selected: Part | None = None) -> Pict
     """Lay out the drawing in the middle of the canvas. If even the smallest boxes do not fit, each cluster is one word."""
     if not drawing.clusters:
         return Picture([], {})
+    if drawing.topics:
+        return _draw_topics(drawing, canvas, selected)
     for detail in _Detail:
         picture = _draw_boxes(drawing, canvas.width, detail, selected)
         if len(picture.lines) <= canvas.height:
@@ -139,14 +153,60 @@ def draw(drawing: Drawing, canvas: Canvas, selected: Part | None = None) -> Pict
     return _draw_words(drawing, canvas, selected)
 
 
+def _draw_topics(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
+    """Boxes if they fit side by side, else a table."""
+    if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
+        for detail in (_Detail.ROLES, _Detail.TOTALS):
+            picture = _draw_boxes(drawing, canvas.width, detail, selected)
+            if len(picture.lines) <= canvas.height:
+                return picture
+    return _draw_table(drawing, canvas, selected)
+
+
+def _draw_table(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
+    """A row for each cluster and a column for each topic. If rows are left out, the most urgent ones stay."""
+
+    def sign(state: str) -> str:
+        return glyph(state, unicode=canvas.unicode)
+
+    clusters = list(drawing.clusters)
+    if len(clusters) >= canvas.height:
+        clusters.sort(key=lambda cluster: _WORST_FIRST.index(find_worst([cluster.state])))
+        clusters = clusters[: max(1, canvas.height - 2)]
+    cells = [{p.title: (f"{sign(p.state)} {p.count}".rstrip(), style(p.state)) for p in c.phases} for c in clusters]
+    widths = {title: max(len(title), *(len(row.get(title, ("",))[0]) for row in cells)) for title in drawing.topics}
+    name_width = min(20, max(cell_len(cluster.name) for cluster in clusters))
+    gap = " " * max(1, min(4, (canvas.width - name_width - 2 - sum(widths.values())) // len(widths)))
+    titles = "".join(gap + title.ljust(width) for title, width in widths.items())
+    has_names = canvas.width - name_width - 2 - len(titles) >= 18
+    picture = Picture(
+        [canvas.fit((" " * (name_width + 2) + titles + (f"{gap}Organizations" if has_names else ""), "dim"))], {}
+    )
+    for cluster, row in zip(clusters, cells, strict=True):
+        is_selected = selected is not None and selected.cluster == cluster.name
+        spans = [(f"{sign(cluster.state)} ", style(cluster.state))]
+        spans.append((canvas.column(cluster.name, name_width), "match" if is_selected else "bold"))
+        for title, width in widths.items():
+            text, kind = row.get(title, ("", ""))
+            spans.append((gap + text.ljust(width), kind))
+        spans += [(gap + ", ".join(box.name for box in cluster.organizations), "dim")] if has_names else []
+        picture.places[Part(cluster.name)] = (range(len(picture.lines), len(picture.lines) + 1), range(canvas.width))
+        picture.lines.append(canvas.fit(*spans))
+    if hidden := len(drawing.clusters) - len(clusters):
+        picture.lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
+    picture.lines.append(())
+    del picture.lines[canvas.height :]
+    return picture
+
+
 def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Part | None) -> Picture:
     clusters = drawing.clusters
-    is_pair = len(clusters) == 2 and width >= 2 * _NARROWEST + _ARROWS
-    has_bus = len(clusters) > 1 and not is_pair
+    is_pair = len(clusters) == 2 and width >= 2 * (_TOPIC_BOX if drawing.topics else _NARROWEST) + _ARROWS
+    has_bus = len(clusters) > 1 and not is_pair and not drawing.topics
     gap, margin = (_ARROWS if is_pair else 1), (_MARGIN if has_bus else 0)
     row_count = -(-len(clusters) // max(1, (width - margin + gap) // (_NARROWEST + gap)))
     per_row = -(-len(clusters) // row_count)
-    box_width = min(_WIDEST, (width - margin - gap * (per_row - 1)) // per_row)
+    box_width = min(width if drawing.topics else _WIDEST, (width - margin - gap * (per_row - 1)) // per_row)
     left = max(0, (width - margin - per_row * box_width - gap * (per_row - 1)) // 2)
     rows = [clusters[start : start + per_row] for start in range(0, len(clusters), per_row)]
 
@@ -209,14 +269,14 @@ def _frame_box(
 
 
 def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: Part | None) -> list[_Inner]:
-    content: list[_Inner] = [(line, None) for line in _draw_phases(cluster.phases, canvas, detail)]
+    if cluster.phases:
+        return _list_phases(cluster, canvas, detail, selected)
+    content: list[_Inner] = []
     if detail is _Detail.TOTALS:
         nodes = [node for organization in cluster.organizations for node in organization.nodes]
         count = plural(len(cluster.organizations), "org")
-        return [*content, (_spread(canvas, [(count, "dim")], _draw_nodes(nodes, canvas.width - len(count) - 1)), None)]
-    gap: list[_Inner] = [((), None)] if detail is _Detail.ROOMY and not content else []
-    if content and cluster.organizations and detail <= _Detail.ROLES:
-        content.append((None, None))
+        return [(_spread(canvas, [(count, "dim")], _draw_nodes(nodes, canvas.width - len(count) - 1)), None)]
+    gap: list[_Inner] = [((), None)] if detail is _Detail.ROOMY else []
     for organization in cluster.organizations:
         content += gap
         part = Part(cluster.name, organization.name, organization.network)
@@ -231,19 +291,28 @@ def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected
     return [*content, *gap] if content else [(canvas.fit(("no organization", "dim")), None)]
 
 
-def _draw_phases(phases: Sequence[Phase], canvas: Canvas, detail: _Detail) -> list[Line]:
-    if not phases:
-        return []
-    if detail <= _Detail.ROLES:
-        return [canvas.fit(_sign_state(p.state, always=True), f"{p.title:<9}", (p.note, "dim")) for p in phases]
-    state = find_worst(phase.state for phase in phases)
-    current = next((p for p in phases if find_worst([p.state]) == state != "ok"), phases[-1])
-    words = [(_sign_state(phase.state, always=True), (phase.title, "")) for phase in phases]
-    lines = _flow(words, canvas.width)
-    if detail is _Detail.TOTALS or len(lines) > 2:
-        signs = [(glyph(phase.state), style(phase.state)) for phase in phases]
-        return [canvas.fit(*signs, f" {current.title} ", (current.note, "dim"))]
-    return lines
+def _list_phases(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: Part | None) -> list[_Inner]:
+    """A line for each phase. If there is room, the organizations come first."""
+    content: list[_Inner] = []
+    if detail is not _Detail.TOTALS and cluster.organizations:
+        for organization in cluster.organizations:
+            part = Part(cluster.name, organization.name, organization.network)
+            sign = _sign_state(organization.state) if organization.state in ("failed", "warning") else ""
+            name = (sign, (organization.name, "match" if part == selected else ""))
+            content.append((_spread(canvas, name, ((plural(len(organization.nodes), "node"), "dim"),)), part))
+        content.append((None, None))
+    width = max(10, *(len(phase.title) for phase in cluster.phases)) + 1
+    for phase in cluster.phases:
+        emphasis = style(phase.state) if phase.state in ("failed", "warning", "waiting", PLANNED) else ""
+        words = (
+            _sign_state(phase.state, always=True),
+            (phase.title.ljust(width), emphasis),
+            (phase.note, emphasis or "dim"),
+        )
+        room = canvas.width - _measure(words) - 2
+        nodes = _draw_nodes(phase.nodes, room) if len(phase.nodes) <= room else ()
+        content.append((canvas.fit(*words, "  " if nodes else "", *nodes), None))
+    return content
 
 
 def _draw_roles(nodes: Sequence[Node], canvas: Canvas, detail: _Detail) -> list[Line]:

@@ -2,27 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
+from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.finding_subject import name_subject
-from bevel_tui.views.run_panels import command, wrap
-from bevel_tui.views.state_labels import Line, Span, glyph, style, word
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.problems import draw_problem, from_finding
+from bevel_tui.views.state_labels import Line, glyph, style
+from bevel_tui.views.text_width import Canvas, wrap
 
 
 def finding_lines(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, resolved: bool = False) -> list[Line]:
     """The lines of a finding, wrapped to the canvas. `resolved`: the newest snapshot does not contain it any more."""
-    place = "/".join(part for part in (finding.cluster, finding.namespace) if part)
-    severity = finding.severity
-    sign: Span = ("✓ resolved ", style("ok")) if resolved else (f"{glyph(severity)} {word(severity)} ", style(severity))
-    lines = wrap(canvas, sign, (name_subject(finding), "bold"), (f"  {place}  [{finding.code}]", "dim"))
-    lines += _titled_lines(canvas, "Cause", *split_cause(finding))
-    lines += _titled_lines(canvas, "Remedy", finding.remedy)
-    if finding.command:
-        lines += command(canvas, finding.command)
-    if evidence := list_new_evidence(finding):
-        lines += _titled_lines(canvas, "Evidence", *evidence, kind="dim")
+    problem = from_finding(finding)
+    lines: list[Line] = [((f"{glyph('ok')} resolved", style("ok")),)] if resolved else []
+    lines += draw_problem(replace(problem, severity="info") if resolved else problem, canvas)
     chain = diagnosis.chain(finding)[1:]
     if chain:
         lines += _titled_lines(canvas, "Caused by", *map(short, chain))

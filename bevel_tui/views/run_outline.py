@@ -10,7 +10,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.views.run_parts import BAD, ClusterView, OrganizationView, ResourceView, StepView
+from bevel_tui.views.run_parts import BAD, DONE, ClusterView, OrganizationView, ResourceView, StepView
+from bevel_tui.views.run_progress import count_steps
+from bevel_tui.views.run_topics import assign_topics, name_place, name_step
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import OF_OBJECTS, Line, Span, glyph, style, word
 from bevel_tui.views.text_filter import is_match
@@ -117,48 +119,47 @@ def draw(row: Row, now: float, canvas: Canvas) -> Line:
         return _step_line(row.step, 2 * row.depth + 2, lead, now, canvas)
     steps = list(row.cluster.steps if row.organization is None else row.organization.steps.values())
     state = _state_of(steps)
-    finished_steps = sum(step.state in ("ok", "unchanged") for step in steps)
     name = row.cluster.name if row.organization is None else str(row.organization.name)
     spans: list[Span | str] = [*lead, (f"{glyph(state, unicode=canvas.unicode)} ", style(state)), (name, "bold")]
-    spans += [f"  {finished_steps}/{len(steps)}", (f" {word(state)}", style(state))]
-    if row.organization is None:
-        if row.cluster.simulated:
-            spans.append(("  simulated", "yellow"))
-        if row.cluster.addresses:
-            spans.append((f"  gateway {' '.join(row.cluster.addresses)}", "dim"))
+    spans += ["  ", *count_steps(steps)]
     return canvas.fit(*spans)
 
 
-def name_step(step: StepView) -> str:
-    """The name of a release, or what another step does."""
-    if step.kind == "handoff":
-        material, _, way = step.id.removeprefix("handoff/").partition("/")
-        return (
-            f"copy {material} to {way.rpartition('->')[2]}"
-            if "->" in way
-            else f"copy {step.id.removeprefix('handoff/')}"
-        )
-    if step.kind == "check":
-        return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from here"
-    return {"address": "gateway address", "dns": "DNS records"}.get(step.kind, step.label)
-
-
 def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """The steps that run, then those that have ended, the latest first. As many as the canvas has lines."""
-    begun = [step for step in view.steps.values() if step.started is not None and step.kind != "namespace"]
-    begun.sort(key=lambda step: (step.ended, -(step.finished or 0.0), step.cluster))
-    places = {step.id: f"{step.cluster} {step.organization or ''}" for step in begun[: canvas.height]}
-    width = min(canvas.width // 4, max(map(len, places.values()), default=0))
-    name_width = min(canvas.width // 3, max((len(name_step(step)) for step in begun[: canvas.height]), default=0))
-    lines = []
-    for step in begun[: canvas.height]:
+    """A table of the steps that run or have failed, then of the latest finished ones. It has at most the canvas's height."""
+    topics = assign_topics(view)
+    steps = [step for step in view.steps.values() if step.started is not None and step.state != "unchanged"]
+    steps = [step for step in steps if step.state != "ok" or (topics[step.id].is_counted and step.kind != "namespace")]
+    # checks begin early and wait for the nodes, which is no news
+    steps = [step for step in steps if step.kind != "check" or step.ended or view.clusters[step.cluster].checks]
+    steps.sort(key=lambda step: (step.state not in BAD, step.ended, -(step.finished or 0.0), step.cluster))
+    steps = steps[: max(0, canvas.height - 1)]
+    if not steps:
+        return []
+    part_width = max(10, *(len(topics[step.id].title) for step in steps))
+    name_width = max(20, min(canvas.width * 3 // 8, max(len(name_place(step)) for step in steps)))
+    lines = [canvas.fit((f"  {'Part':<{part_width}}  {'Step':<{name_width}}  {'Time':>5}  State", "dim"))]
+    for step in steps:
         state = "warning" if step.state == "running" and step.findings else step.state
-        place = (f"{canvas.column(places[step.id], width)}  ", "dim")
-        name = canvas.column(name_step(step), name_width)
-        sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
-        detail = "" if step.kind == "check" and not step.ended else _step_detail(step)
-        lines.append(canvas.fit(sign, place, name, (f"  {clock(step.elapsed(now))}  ", "dim"), detail))
+        emphasis = "dim" if step.state in DONE else ""
+        # the cause of a problem appears once, above this table
+        detail = {"warning": "has a problem", "ok": "done"}.get(state, word(state))
+        lines.append(
+            canvas.fit(
+                (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
+                (f"{topics[step.id].title:<{part_width}}  {canvas.column(name_place(step), name_width)}", emphasis),
+                (f"  {clock(step.elapsed(now)):>5}  ", "dim"),
+                (_describe_wait(step) or detail, "") if state == "running" else (detail, emphasis or style(state)),
+            )
+        )
     return lines
+
+
+def _describe_wait(step: StepView) -> str:
+    if step.kind == "check" or not step.waiting_for:
+        return ""
+    first, *others = step.waiting_for
+    return f"waiting for {first.removesuffix(': running')}" + (f", and {len(others)} more" if others else "")
 
 
 def _state_of(steps: list[StepView]) -> str:
@@ -190,15 +191,12 @@ def _step_line(step: StepView, indent: int, lead: list[Span | str], now: float, 
 
 def _step_detail(step: StepView) -> Span:
     if step.state in BAD:
-        return (step.reason or "", style(step.state))
+        return ("", "")  # the panel beside the tree has the cause
     if step.ended:
         return (step.reason or "", "dim")
     if step.findings:
-        return (step.findings[0].cause, style("warning"))
-    ready = sum(resource.state == "ready" for resource in step.resources.values())
-    objects = f"{ready}/{len(step.resources)} ready" if step.resources else ""
-    waits = ", ".join(step.waiting_for)
-    return (f"{objects}: {waits}" if objects and waits else waits or objects, "")
+        return ("has a problem", style("warning"))
+    return (_describe_wait(step), "")
 
 
 def _resource_line(resource: ResourceView, lead: list[Span | str], canvas: Canvas) -> Line:

@@ -26,6 +26,7 @@ StepState = Literal["planned", "running", "ok", "unchanged", "failed", "timed-ou
 
 #: final states of a step within a run
 ENDED: frozenset[StepState] = frozenset({"ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"})
+DONE: frozenset[StepState] = frozenset({"ok", "unchanged"})
 BAD: frozenset[StepState] = frozenset({"failed", "timed-out"})
 
 #: the most notices and log lines in memory; the journal has all of them

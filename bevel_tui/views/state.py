@@ -39,9 +39,11 @@ from bevel_tui.records.events import (
     StepWaiting,
 )
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.run_parts import KEPT, ClusterView, DnsView, OrganizationView, StepState, StepView
+from bevel_tui.views.run_parts import BAD, KEPT, ClusterView, DnsView, OrganizationView, StepState, StepView
 
 _T = TypeVar("_T")
+#: seconds by which any step may exceed its estimate before the remaining time counts as unknown
+_PATIENCE = 30.0
 
 
 @dataclass(slots=True)
@@ -56,6 +58,8 @@ class RunView:
     helm: str | None = None
     simulated: tuple[str, ...] = ()
     started: float | None = None
+    #: when the first step began. The clusters of `--local` are created before the run starts
+    first_step: float | None = None
     now: float = 0.0
     revision: int = 0
     clusters: dict[str, ClusterView] = field(default_factory=dict)
@@ -92,6 +96,7 @@ class RunView:
             case RunStarted():
                 self._run_started(event)
             case StepStarted():
+                self.first_step = event.time if self.first_step is None else self.first_step
                 self._step(event.step, event.kind, event.cluster, event.namespace, event.release).begins(event)
             case StepWaiting():
                 self._step(event.step, cluster=event.cluster).waits(event)
@@ -145,10 +150,34 @@ class RunView:
     # ------------------------------------------------------------ questions of views
 
     def elapsed(self, now: float | None = None) -> float:
-        """Seconds since the run started."""
+        """Seconds since the run started, including the time to create its clusters."""
+        begin = min((time for time in (self.first_step, self.started) if time is not None), default=None)
         if self.finished is not None:
-            return self.finished.duration
-        return max(0.0, (self.now if now is None else now) - self.started) if self.started is not None else 0.0
+            return self.finished.duration + (self.started - begin if self.started and begin else 0.0)
+        return max(0.0, (self.now if now is None else now) - begin) if begin is not None else 0.0
+
+    def list_missing_domains(self) -> list[DnsWaiting]:
+        """The domains whose DNS records did not exist when a step last looked, also after the end of the run."""
+        domains = (domain for cluster in self.clusters.values() for domain in cluster.domains.values())
+        return [domain.waiting for domain in domains if domain.waiting is not None and domain.ready is None]
+
+    def list_awaited_domains(self) -> list[DnsWaiting]:
+        """The domains for whose DNS records a step waits now."""
+        missing = self.list_missing_domains()
+        return [event for event in missing if event.step not in self.steps or self.steps[event.step].state == "running"]
+
+    def estimate_time_left(self, now: float | None = None) -> float | None:
+        """Seconds until the end. None if that depends on a person, or if a step takes far longer than expected."""
+        if self.finished is not None or self.held or self.paused or self.interrupted or self.list_awaited_domains():
+            return None
+        now, pace = self.now if now is None else now, self.pace()
+        for step in self.steps.values():
+            # checks begin early, and wait for the nodes
+            is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _PATIENCE
+            if step.state in BAD or (step.state == "running" and (step.findings or is_overdue)):
+                return None
+        seconds, _ = self.remaining(now)
+        return seconds if seconds >= 1 else None
 
     def counts(self) -> Counter[StepState]:
         """The number of steps in each state."""
@@ -186,6 +215,7 @@ class RunView:
     def pace(self) -> float:
         """The ratio of measured to estimated durations of the finished steps; 1.0 at the start."""
         done = [s for s in self.steps.values() if s.state == "ok" and s.estimate > 0 and s.duration > 0]
+        done = [step for step in done if step.kind != "dns"]  # it measures how fast a person was
         if not done:
             return 1.0
         # early steps are short and say little about the long ones, so the estimates keep some weight

@@ -146,8 +146,8 @@ def test_what_only_the_inside_of_a_cluster_sees(bevel: Run, kubeconfig: str) -> 
     }
     assert document["matrix"]["here"] == {"east": "ok", "west": "ok"}
     assert document["matrix"]["east"] == {"east": "failed", "west": "failed"}
-    rows = [line.split()[::2] for line in text.splitlines() if line.startswith(("  here", "  east ", "  west "))]
-    assert [row[0] for row in rows] == ["here", "east", "west"]
+    assert text.startswith("✗ 18 of 18 names cannot be reached from east and west\n")
+    assert len(text.splitlines()) < 24
     assert len(ElementTree.fromstring(junit).findall(".//failure[@type='path-inside']")) == 3
     with there(kubeconfig, EAST, inside(paths="127.101.1.1:* timeout")):
         _, document = check(bevel, kubeconfig)

@@ -6,9 +6,11 @@ import io
 import json
 from xml.etree import ElementTree
 
+import pytest
+
 from bevel_tui.output import checks
 from bevel_tui.output.check_watch import CheckWatcher
-from bevel_tui.output.checks import cells, write
+from bevel_tui.output.checks import cells, print_matrix
 from bevel_tui.output.junit import to_junit
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult
@@ -51,38 +53,19 @@ def shown(wide: bool = False) -> str:
     return stream.getvalue()
 
 
-def test_rows_follow_the_chain_and_say_what_to_run():
+def test_the_answer_comes_first_and_the_command_follows():
     lines = shown().splitlines()
-    west = lines[lines.index("west") + 1 :]
-    assert [line.split()[2] for line in west if line.startswith("  ✓") or line.startswith("  ✗")][:2] == [
-        "tcp-connect",
-        "tls-handshake",
-    ]
-    assert "      run: kubectl --context west get ingress -A" in west
-    assert "      certificate subject: CN=\\x1bfake" in west, "what servers say never reaches the terminal raw"
-    assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped"
-
-
-def test_successful_checks_share_a_row_and_problems_do_not():
-    many = [result("dns-resolves", "west", f"p{n}.west.test", summary=f"p{n}.west.test is there") for n in range(9)]
-    many[4] = many[4].model_copy(update={"status": "warning", "summary": "p4.west.test wobbles"})
-    stream, wide = io.StringIO(), io.StringIO()
-    checks.text(Paper(stream), many)
-    rows = [line for line in stream.getvalue().splitlines() if "dns-resolves" in line]
-    assert [row.split("dns-resolves  ")[1] for row in rows] == [
-        "p0.west.test is there, and 7 more",
-        "p4.west.test wobbles",
-    ]
-    assert stream.getvalue().endswith("Checks: 8 ok, 1 warning; -o wide lists each\n")
-    checks.text(Paper(wide), many, wide=True)
-    assert wide.getvalue().count("dns-resolves") == 9
+    assert lines[0] == "✗ 1 of 1 name cannot be reached from this machine"
+    assert "    $ kubectl --context west get ingress -A" in lines
+    assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped; -o wide lists each"
 
 
 def test_wide_output_adds_categories_phases_and_evidence():
     text = shown(wide=True)
     assert "connection tcp-connect" in text
-    assert "      resolve 3, connect 1, tls 12 ms" in text
-    assert "      dialed it" in text
+    assert "| resolve 3, connect 1, tls 12 ms" in text
+    assert "| dialed it" in text
+    assert "certificate subject: CN=\\x1bfake" in text, "what servers say never reaches the terminal raw"
     assert "dialed it" not in shown()
 
 
@@ -92,7 +75,7 @@ def test_the_matrix_is_on_the_screen_and_in_json():
         "east": {"west": "failed", "east": "ok"},
         "west": {"east": "skipped"},
     }
-    text = shown()
+    text = shown(wide=True)
     assert "from / to" in text
     document = json.loads(checks.to_json(RESULTS, network="supply", exit_code=5))
     assert document["matrix"]["east"] == {"west": "failed", "east": "ok"}
@@ -104,7 +87,7 @@ def test_the_matrix_is_on_the_screen_and_in_json():
 def test_a_wide_matrix_numbers_its_columns():
     names = [f"cluster-with-a-long-name-{i}" for i in range(8)]
     stream = io.StringIO()
-    write(
+    print_matrix(
         Paper(stream),
         [result("cluster-path", to, f"{a} -> {to}", category="clusters", vantage=a) for a in names for to in names],
     )
@@ -150,32 +133,21 @@ def test_watching_tells_only_what_changes():
 
 def test_nothing_is_written_without_a_look_from_inside():
     stream = io.StringIO()
-    write(Paper(stream), [BROKEN])
+    print_matrix(Paper(stream), [BROKEN])
     assert stream.getvalue() == ""
 
 
-def test_same_failure_of_many_hosts_is_printed_once():
-    one = {
-        "status": "failed",
-        "code": "dns-nxdomain",
-        "evidence": ("ns1: no such name",),
-        "remedy": "Create: *.west.test.",
-    }
-    many = [result("dns-resolves", "west", f"p{n}.west.test", summary=f"p{n} is not there", **one) for n in range(8)]
-    many[5] = many[5].model_copy(update={"remedy": "Create: p5.west.test."})
-    skipped = [result("protocol", "west", f"p{n}", "skipped", f"not asked: p{n} is not there") for n in range(8)]
-    for write_text in (checks.text, checks.problems):
-        stream = io.StringIO()
-        write_text(Paper(stream), [*many, *skipped])
-        lines = stream.getvalue().splitlines()
-        told = [line.split("dns-resolves")[1].strip() for line in lines if "dns-resolves" in line]
-        assert told == ["p0.west.test: p0 is not there, and 6 more", "p5.west.test: p5 is not there"]
-        assert [line.strip() for line in lines if "remedy" in line] == [
-            "remedy: Create: *.west.test.",
-            "remedy: Create: p5.west.test.",
-        ]
-        assert "      the same: p1.west.test, p2.west.test, p3.west.test, p4.west.test ..." in lines
-        assert sum("not asked" in line for line in lines) == (1 if write_text is checks.text else 0)
-    wide = io.StringIO()
-    checks.text(Paper(wide), [*many, *skipped], wide=True)
-    assert wide.getvalue().count("remedy") == 8
+@pytest.mark.parametrize("cluster_count", [1, 2, 8])
+def test_many_failures_fit_one_screen(cluster_count):
+    results = []
+    for cluster in (f"c{number}" for number in range(cluster_count)):
+        problem = {"category": "dns", "code": "dns-no-record", "remedy": f"Create the record *.{cluster}.test. " * 4}
+        for host in (f"p{number}.{cluster}.test" for number in range(12)):
+            results.append(result("dns-resolves", cluster, host, "failed", f"{host} does not resolve", **problem))
+            results.append(result("protocol", cluster, f"{host}:443", "skipped", "not checked"))
+    stream, wide = io.StringIO(), io.StringIO()
+    checks.text(Paper(stream, width=80), results)
+    checks.text(Paper(wide), results, wide=True)
+    assert len(stream.getvalue().splitlines()) < 24
+    assert stream.getvalue().count("p0.c0.test does not resolve") == 1
+    assert wide.getvalue().count("remedy") == 12 * cluster_count

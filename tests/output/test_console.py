@@ -157,7 +157,7 @@ def test_no_color_keeps_the_picture_and_drops_its_colours(terminal, story):
     colours = re.compile(r"\x1b\[(?:\d+;)*(?:3[0-7]|9[0-7]|38;[\d;]+)(?:;\d+)*m")
     assert colours.search(coloured)
     assert not colours.search(plain)
-    assert "running   validator-1" in plain
+    assert "validator-1 of supplychain" in plain
 
 
 def test_a_picture_is_never_longer_than_the_terminal(terminal, story):
@@ -219,11 +219,11 @@ def test_a_real_terminal_gets_its_cursor_back_after_sigint(tmp_path):
 
 def test_check_table_and_json(story):
     out = io.StringIO()
-    table(Paper(out), story.checks, simulated=("east",))
+    table(Paper(out), story.checks, simulated=("east",), wide=True)
     text = out.getvalue()
     assert text.splitlines()[0] == "east  simulated"
-    assert "  ✗ failed   dns-resolves   validator-0rpc.east.example.com does not resolve: no such name (12 ms)" in text
-    assert "      remedy: Create: *.east.example.com. 300 IN A 203.0.113.10" in text
+    assert "dns-resolves   validator-0rpc.east.example.com does not resolve: no such name (12 ms)" in text
+    assert "remedy: Create: *.east.example.com. 300 IN A 203.0.113.10" in text
     assert text.splitlines()[-1] == "Checks: 2 ok, 1 warning, 1 failed, 1 skipped"
     parsed = json.loads(to_json(story.checks, network="supplychain", simulated=("east",)))
     assert parsed["counts"] == {"ok": 2, "warning": 1, "failed": 1, "skipped": 1}

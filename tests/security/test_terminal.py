@@ -126,7 +126,7 @@ def test_checks_in_all_their_forms() -> None:
     results = [
         check.model_copy(update={"summary": POISON, "evidence": (POISON,), "remedy": POISON}) for check in CHECKS
     ]
-    for write in (checks.text, checks.problems):
+    for write in (checks.text, checks.print_reachability):
         out = io.StringIO()
         write(Paper(out, False), results)
         assert not FORBIDDEN.search(out.getvalue())

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from datetime import UTC
 from typing import Any
@@ -11,8 +10,11 @@ import pytest
 from textual.pilot import Pilot
 
 from bevel_tui.records import events as ev
+from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
@@ -126,7 +128,7 @@ class Shown:
     async def look(self) -> None:
         await settle(self.pilot)
         if isinstance(self.app.screen, DeployScreen | ReachScreen):
-            self.app.screen.look()
+            self.app.screen.redraw()
         await settle(self.pilot)
 
     async def press(self, *keys: str) -> None:
@@ -229,7 +231,7 @@ async def test_leaving_and_coming_back_loses_nothing():
         await shown.session.ended()
         shown.app.show_run(shown.session)
         await shown.look()
-        assert "succeeded" in shown.text
+        assert "is deployed and reachable" in shown.text
         assert shown.app.screen.session.view == RunView.of(events)
 
 
@@ -318,30 +320,29 @@ async def test_text_from_clusters_cannot_draw():
 
 
 def unreachable() -> list[ev.AnyEvent]:
-    events = story("done")
-    checks = [ev.CheckDone(time=T0 + 70, result=result) for result in Story.checks]
-    end = events[-1].model_copy(
-        update={"outcome": "unreachable", "exit_code": 5, "error": "east/check: 1 check failed"}
+    """A firewall in front of west drops the packets of east's pods."""
+    *events, end = recording("besu-two-clusters")
+    hosts = [f"member-carrier-1{suffix}.west.example.test" for suffix in ("", "rpc", "ws")]
+    path = CheckResult(
+        id="cluster-path",
+        category="clusters",
+        cluster="west",
+        vantage="east",
+        target="east -> west",
+        status="failed",
+        code="path-inside",
+        summary="pods in east cannot reach west, but this machine can",
+        remedy="Open port 443.",
+        facts={HOST_FACT + host: "ok timeout -" for host in hosts},
     )
-    return [*events[:-1], *checks, *matrix(), end]
-
-
-def matrix() -> list[ev.AnyEvent]:
-    from bevel_tui.records.checks import CheckResult
-
-    states = {("east", "east"): "ok", ("east", "west"): "failed", ("west", "east"): "ok", ("west", "west"): "ok"}
-    results = []
-    for (there, to), state in states.items():
-        said, remedy = ("refused", "Open port 443.") if state == "failed" else ("answers", None)
-        seen = {"cluster": to, "vantage": there, "target": f"{to}:443", "summary": f"{to}:443 {said}"}
-        results.append(CheckResult(id="cluster-path", category="clusters", status=state, remedy=remedy, **seen))
-    return [ev.CheckDone(time=T0 + 71, result=result) for result in results]
+    failure = {"outcome": "unreachable", "exit_code": 5, "error": "east/matrix: 1 check failed"}
+    return [*events, ev.CheckDone(time=end.time, result=path), end.model_copy(update=failure)]
 
 
 REACHED: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "done": lambda: list(recording("besu-two-clusters")),
     "unreachable": unreachable,
-    "live": lambda: until(recording("besu-two-clusters"), "check-done", 10),
+    "live": lambda: until(recording("besu-two-clusters"), "check-done", 45),
 }
 
 
@@ -357,24 +358,43 @@ async def test_reachability_at_every_size(state, size, snapshot):
         assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
-async def test_many_answers_that_are_alike_take_one_line():
-    async with Shown(list(recording("besu-two-clusters")), (120, 40)) as shown:
+async def test_keys_lead_from_the_failure_to_each_origin():
+    async with Shown(unreachable(), (80, 24)) as shown:
         await shown.press("r")
-        folded = re.compile(r"✓ ok +[a-z-]+ +\d+ checks")
-        assert folded.search(shown.text)
-        await shown.press("a")
-        assert not folded.search(shown.text)
-
-
-async def test_only_problems_and_what_may_be_copied():
-    async with Shown(unreachable(), (120, 40)) as shown:
-        await shown.press("r")
-        assert "tls-handshake" in shown.text and "lb-address" in shown.text
-        await shown.press("a", "a")
-        await shown.press("o")
-        assert "lb-address" not in shown.text
+        panel = shown.app.screen.query_one(ReachabilityPanel)
+        assert (panel.origin, panel.selected.state) == ("east", "failed")
         assert "Open port 443." in shown.text
+        await shown.press("left", "end")
+        assert (panel.origin, panel.selected.host) == ("here", "member-carrier-1ws.west.example.test")
+        assert "member-carrier-1ws " in shown.text
+        await shown.press("o")
+        assert panel.rows == []
         await shown.press("y", "down", "enter")
         assert "eth_blockNumber" in shown.app.clipboard
-        await shown.press("escape")
-        assert isinstance(shown.app.screen, DeployScreen)
+        await shown.press("c")
+        assert "curl -sS" in shown.text
+        await shown.press("escape", "a")
+        assert len(shown.app.screen.checks) == len(shown.session.view.checks)
+
+
+async def test_the_mouse_chooses_an_origin_and_opens_a_name():
+    async with Shown(unreachable(), (140, 40)) as shown:
+
+        async def click(text: str) -> None:
+            y, line = next((y, line) for y, line in enumerate(shown.text.splitlines()) if text in line[:80])
+            await shown.pilot.click(offset=(line.index(text), y))
+            await shown.look()
+
+        await shown.press("r")
+        await click("✓ this machine")
+        await click("validator-2rpc")
+        await click("validator-2rpc")
+        assert isinstance(shown.app.screen, CheckScreen)
+        assert "http://validator-2rpc.east.example.test" in {check.target for check in shown.app.screen.checks}
+
+
+async def test_one_key_retries_all_failed_steps():
+    failure = ev.StepFinished(time=T0 + 46, step="west/gateway", kind="release", cluster="west", outcome="failed")
+    async with Shown([*held(), failure], (80, 24)) as shown:
+        await shown.press("t")
+        assert {order.step for order in await ordered(shown)} == {f"east/{ORG}/validator-1", "west/gateway"}

@@ -131,7 +131,7 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         await ann.knows(run, lambda view: not view.paused and view.counts()["running"])
         # the cause while it still waits, then the run is held for a person
         await ann.sees("POD-IMG-NOTFOUND")
-        await ann.sees("these records")
+        await ann.sees("DNS record")
         await records()
         await ann.knows(run, lambda view: view.held)
         (failed,) = run.view.held
@@ -144,7 +144,7 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         assert run.view.steps[failed].attempt == 2
         await ann.presses("r")
         assert isinstance(ann.app.screen, ReachScreen)
-        await ann.sees("deployed and reachable")
+        await ann.sees("names can be reached from this machine")
 
         # the example call works when it is pasted into a shell
         if shutil.which("curl"):

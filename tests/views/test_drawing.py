@@ -15,8 +15,8 @@ from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
 from bevel_tui.views.review_changes import Comparison, list_cluster_changes, list_preset_changes
-from bevel_tui.views.run_drawing import PHASES, describe_run, draw_proof
-from bevel_tui.views.run_panels import needs
+from bevel_tui.views.run_drawing import describe_run
+from bevel_tui.views.run_panels import draw_needs
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -24,6 +24,8 @@ from bevel_tui.wizard import tables
 from bevel_tui.wizard.answers import Draft
 from tests.ui.dashboard.recorded import image_gone
 from tests.ui.runs import recording, until
+
+PHASES = ("Gateway", "DNS", "CAs", "Peers", "Checks")
 
 
 def plain(lines: list[Line]) -> list[str]:
@@ -45,14 +47,18 @@ def network_of(count: int, *, with_phases: bool = False) -> Drawing:
         )
         for i in range(count)
     )
-    return Drawing(clusters, {("c0", "c1"): "failed", ("c1", "c0"): "ok"} if count > 1 else {})
+    return Drawing(
+        clusters,
+        {("c0", "c1"): "failed", ("c1", "c0"): "ok"} if count > 1 else {},
+        topics=PHASES if with_phases else (),
+    )
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 8])
 def test_every_cluster_is_named_and_nothing_overflows(count: int) -> None:
     for width in (78, 99, 138, 198):
         for height in (1, 3, 5, 8, 12, 22, 60):
-            picture = draw(network_of(count, with_phases=height > 5), Canvas(width, height))
+            picture = draw(network_of(count, with_phases=height > count), Canvas(width, height))
             lines = plain(picture.lines)
             assert len(lines) <= height and max(map(cell_len, lines)) <= width, (width, height)
             for number in range(count):
@@ -61,7 +67,7 @@ def test_every_cluster_is_named_and_nothing_overflows(count: int) -> None:
 
 
 def test_eight_clusters_are_boxes_on_a_small_terminal() -> None:
-    lines = plain(draw(network_of(8, with_phases=True), Canvas(78, 12)).lines)
+    lines = plain(draw(network_of(8), Canvas(78, 12)).lines)
     assert sum(line.count("╮") for line in lines) == 8
     assert [sign for sign in next(line for line in lines if "┴" in line) if sign in "✓✗┴╯"] == ["✓", "✗", "┴", "╯"]
 
@@ -88,17 +94,17 @@ def test_a_release_is_named_by_its_role(release: str, role: str) -> None:
     assert name_role(release, "acme") == role
 
 
-def test_a_run_goes_through_five_phases_in_each_cluster() -> None:
+def test_a_run_is_drawn_in_the_users_words() -> None:
     events = recording("besu-two-clusters")
     east, west = describe_run(RunView.of(until(events, "address-known"))).clusters
-    assert [phase.title for phase in west.phases] == list(PHASES)
+    assert [phase.title for phase in west.phases] == ["Gateway", "DNS", "Genesis", "Members", "Checks"]
     assert [node.state for node in east.organizations[0].nodes] == ["planned"] * 5
     finished = describe_run(RunView.of(events))
     assert {phase.state for cluster in finished.clusters for phase in cluster.phases} == {"ok"}
     assert finished.links == {("east", "west"): "ok", ("west", "east"): "ok"}
 
 
-def test_an_exposure_is_shown_and_leaves_the_grid_green() -> None:
+def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
     events = recording("besu-two-clusters")
     seen = {
         "cluster": "east",
@@ -109,14 +115,14 @@ def test_an_exposure_is_shown_and_leaves_the_grid_green() -> None:
     view = RunView.of(
         [*events, CheckDone(result=CheckResult(id="exposure-route", category="exposure", status="warning", **seen))]
     )
-    assert draw_proof(view, Canvas(100)) == draw_proof(RunView.of(events), Canvas(100))
-    assert "! admin is open" in plain(needs(view, Canvas(100)))
+    assert describe_run(view) == describe_run(RunView.of(events))
+    assert "! admin is open" in plain(draw_needs(view, Canvas(100)))
     assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close --preset a.yaml"
 
 
-def test_the_report_has_the_drawing_and_the_grid() -> None:
+def test_the_report_has_the_drawing_and_the_table() -> None:
     html = page.render(facts.of(RunView.of(recording("besu-two-clusters"))))
-    assert "──✓───▶" in html and "Resolves" in html
+    assert "──✓───▶" in html and "All 18 names" in html
 
 
 def test_only_the_node_with_the_fault_is_marked() -> None:

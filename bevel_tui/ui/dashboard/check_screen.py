@@ -1,9 +1,10 @@
-"""One check: result, remedy, evidence, and the time of each phase."""
+"""The details behind a row of the reachability table: each check with its evidence and the time of each phase."""
 
 from __future__ import annotations
 
 from typing import ClassVar
 
+from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
@@ -13,48 +14,45 @@ from textual.widgets import Static
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.themes import content_spans
-from bevel_tui.views.run_panels import command, wrap
-from bevel_tui.views.state_labels import Line, clean, glyph, style, word
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.checks import about, format_phases
+from bevel_tui.views.host_rows import is_bad
+from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.state_labels import Line, clean, glyph, style
+from bevel_tui.views.text_width import Canvas, wrap
+
+_WIDEST = 110
 
 
 class CheckScreen(ModalScreen[None]):
-    """A dialog with one check. Esc closes it."""
+    """A dialog with checks, problems first. Esc or a click beside it closes it."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,enter,q", "dismiss", "Close", id="check.close")]
 
-    def __init__(self, check: CheckResult) -> None:
+    def __init__(self, *checks: CheckResult, title: str = "") -> None:
         super().__init__()
-        self.check = check
+        self.checks = sorted(checks, key=lambda check: {"failed": 0, "warning": 1}.get(check.status, 2))
+        self._title = title or checks[0].target
 
     def compose(self) -> ComposeResult:
-        canvas = Canvas(min(70, self.app.size.width - 10))
-        with VerticalScroll(classes="dialog", id="check"):
-            yield Static(
-                Content("\n").join(Content.assemble(*content_spans(line)) for line in check_lines(self.check, canvas))
-            )
+        width = min(_WIDEST, self.app.size.width - 4)
+        lines = [line for check in self.checks for line in draw_check(check, Canvas(width - 8))]
+        with VerticalScroll(classes="dialog", id="check") as box:
+            box.styles.width = width
+            box.border_title, box.border_subtitle = Content(clean(self._title)), "Esc closes"
+            yield Static(Content("\n").join(Content.assemble(*content_spans(line)) for line in lines))
 
-    def on_mount(self) -> None:
-        box = self.query_one("#check")
-        box.border_title = clean(f"{self.check.id}: {self.check.target}")
-        box.border_subtitle = "Esc closes"
+    def on_click(self, event: events.Click) -> None:
+        """Close the dialog after a click beside it."""
+        if event.widget is self:
+            self.dismiss()
 
 
-def check_lines(check: CheckResult, canvas: Canvas) -> list[Line]:
-    """The lines of the check, wrapped to the canvas."""
-    code = f"  [{check.code}]" if check.code else ""
-    text_lines = wrap(canvas, (f"{glyph(check.status)} {word(check.status)}", style(check.status)), (code, "dim"))
-    text_lines += [(), *wrap(canvas, check.summary)]
-    if check.remedy:
-        text_lines += [(), (("Remedy", "bold"),), *wrap(canvas, "  ", check.remedy)]
-    if check.command:
-        text_lines += command(canvas, check.command)
-    if check.evidence:
-        text_lines += [(), (("Evidence", "bold"),)]
-        for line in check.evidence:
-            text_lines += wrap(canvas, "  ", (line, "dim"))
-    origin = "this machine" if check.vantage == "here" else f"a pod in cluster {check.vantage}"
-    text_lines += [(), *wrap(canvas, ("target  ", "dim"), f"{check.target} in cluster {check.cluster}", hang=8)]
-    text_lines += wrap(canvas, ("from    ", "dim"), origin, hang=8)
-    phases = ", ".join(f"{name} {seconds * 1000:.0f} ms" for name, seconds in check.phases.items())
-    return text_lines + (wrap(canvas, ("time    ", "dim"), phases, hang=8) if phases else [])
+def draw_check(check: CheckResult, canvas: Canvas) -> list[Line]:
+    """The result of a check, and below it its id, where it ran, and its times."""
+    if is_bad(check.status):
+        lines = draw_problem(from_check(check), canvas)
+    else:
+        lines = wrap(canvas, (f"{glyph(check.status)} ", style(check.status)), about(check))
+    origin = "" if check.vantage == "here" else f"from a pod in {check.vantage}"
+    facts = canvas.dot.join(filter(None, (check.id, origin, format_phases(check.phases))))
+    return [*lines, *wrap(canvas, (f"  {facts}", "dim")), *([()] if is_bad(check.status) else [])]

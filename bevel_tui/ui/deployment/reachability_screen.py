@@ -1,4 +1,4 @@
-"""The checks of a run while they finish, the connections between clusters, and the summary."""
+"""The last screen of a deployment: whether the network can be reached, and how an application connects to it."""
 
 from __future__ import annotations
 
@@ -7,190 +7,189 @@ from typing import TYPE_CHECKING, ClassVar, cast
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Container, Vertical
 
 from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import Command
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views import reachability, run_panels
+from bevel_tui.views.checks import find_links, ledger, ordered
+from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.host_table import draw_answer
+from bevel_tui.views.problems import draw_problem, from_run
+from bevel_tui.views.reachability import draw_connection_help
+from bevel_tui.views.run_drawing import describe_run
+from bevel_tui.views.run_panels import ledger_line
+from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.deployment.session import Session
 
-LOOK_EVERY = 0.2
-_CHECKS = (
-    "All checks, from the gateway's address to the ledger. Press o to show problems only.\n\n"
-    "Problems are listed first. The other checks follow the path of a connection: address, DNS, TCP, TLS, ledger. "
-    "Press a to list every check, or k to run them all again."
-)
-_SUMMARY = "Endpoints, example calls, files and suggested commands. Press y to copy them."
-_MATRIX = (
-    "Each cell shows whether a cluster can reach another cluster's gateway.\n\n"
-    "Rows show where a check ran; columns show its target. The `here` row represents this machine."
-)
+_REDRAW_EVERY = 0.2
+_COPY = Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands")
 
 
-class ReachScreen(BaseScreen):
-    """Shows the checks and the summary of a session."""
-
-    heading = "Reachability"
-    BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "back", "Back", id="back", tooltip="Go back to the deployment"),
-        Binding("o", "problems", "Problems", id="reach.problems", tooltip="Show problems only, or all checks"),
-        Binding("a", "every", "All", id="reach.all", tooltip="List every check"),
-        Binding(
-            "k",
-            "again",
-            "Check again",
-            id="reach.again",
-            tooltip="Run every check again, from this machine and from a pod in every cluster",
-        ),
-        Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands"),
-    ]
+class _SessionScreen(BaseScreen):
+    """A screen about the endpoints of a session."""
 
     def __init__(self, session: Session) -> None:
         super().__init__()
         self.session = session
-        self._again: Session | None = None
-        self._problems = self._every = False
-        self._drawn: tuple[object, ...] = ()
-        self._can: tuple[object, ...] = ()
-
-    def body(self) -> ComposeResult:
-        yield Lines(id="progress")
-        with Container(id="panels"):
-            with Vertical(id="asked"):
-                yield with_help(Lines(id="checks", classes="panel"), _CHECKS)
-                yield with_help(Lines(id="matrix", classes="panel"), _MATRIX)
-            yield with_help(Lines(id="summary", classes="panel"), _SUMMARY)
 
     def on_mount(self) -> None:
-        super().on_mount()
-        self.query_one("#progress").can_focus = False
-        self.query_one("#checks").border_title = "Checks"
-        self.query_one("#matrix").border_title = "Between the clusters"
-        self.query_one("#summary").border_title = "Summary"
-        self.query_one("#summary").focus()
-        self.set_interval(LOOK_EVERY, self.look)
-        self.look()
-
-    def on_lines_resized(self) -> None:
-        """Wrap the lines again for the new width."""
-        self._drawn = ()
-        self.look()
-
-    @property
-    def _shown_session(self) -> Session:
-        return self._again or self.session
-
-    def look(self) -> None:
-        """Draw the current state, if it has changed."""
-        if not self.is_current or not self.is_mounted:
-            return
-        view, current_time = self._shown_session.view, cast("RunHost", self.app).clock()
-        state = (
-            view.revision,
-            int(current_time) if view.finished is None else 0,
-            self._problems,
-            self._every,
-            id(view),
-        )
-        if state == self._drawn:
-            return
-        self._drawn = state
-        ran = self.session.view
-        self.header.network, self.header.simulated = self.session.network, bool(ran.simulated)
-        progress = self.query_one("#progress", Lines)
-        canvas = Canvas(max(20, progress.size.width - 2))
-        progress.show([run_panels.progress(view, current_time, canvas)[0], reachability.counts(view, canvas)])
-        checks, matrix, summary = (self.query_one(f"#{name}", Lines) for name in ("checks", "matrix", "summary"))
-        lines = reachability.checks(view, Canvas(checks.room), problems=self._problems, every=self._every)
-        nothing = "No problems." if view.checks else "No checks have finished yet."
-        checks.border_title = "Problems" if self._problems else "Checks"
-        narrow = self.has_class("-narrow")
-        matrix_lines = reachability.matrix(view, Canvas((checks if narrow else matrix).room))
-        matrix.display = bool(matrix_lines) and not narrow
-        matrix.styles.height = min(len(matrix_lines) + 2, 14)
-        matrix.show(matrix_lines)
-        lines = lines or [((nothing, "dim"),)]
-        checks.show([*matrix_lines, (), *lines] if matrix_lines and narrow else lines)
-        summary.show(
-            reachability.summary(
-                ran,
-                Canvas(summary.room),
-                places=tuple(self._copyable_places()),
-                steps=self.session.next_steps(),
-                loopbacks=self.session.loopbacks,
-            )
-        )
-        can = tuple(self.check_action(action, ()) for action in ("again", "copy"))
-        if can != self._can:
-            self._can = can
-            self.refresh_bindings()
-
-    def _copyable_places(self) -> Iterable[tuple[str, str]]:
-        deployment, report = self.session.deployment, self.session.report
-        if deployment is not None and deployment.preset:
-            yield "preset", deployment.preset
-        if report is not None:
-            yield "report", str(report / "report.html")
-            yield "events and other formats", str(report)
-
-    # ------------------------------------------------------------ actions
-
-    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide keys that do nothing now."""
-        if not self.is_mounted:
-            return super().check_action(action, parameters)
-        if action == "again":
-            deployment = self.session.deployment
-            idle = self._again is None or not self._again.running
-            return deployment is not None and self.session.view.finished is not None and idle
-        if action == "copy":
-            return bool(self.session.view.endpoints)
-        return super().check_action(action, parameters)
-
-    def action_problems(self) -> None:
-        """Switch between problems and all checks."""
-        self._problems = not self._problems
-        self.look()
-
-    def action_every(self) -> None:
-        """Switch between one line per check and one line for many similar ones."""
-        self._every = not self._every
-        self._problems = False
-        self.look()
-
-    def action_again(self) -> None:
-        """Run all checks again."""
-        self._again = self.session.checked_again()
-        cast("RunHost", self.app).sessions.append(self._again)
-        self.look()
+        self.header.network, self.header.simulated = self.session.network, bool(self.session.view.simulated)
 
     def action_copy(self) -> None:
         """Copy addresses, example calls or commands."""
         from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 
-        view = self.session.view
-        outside = [endpoint for endpoint in view.endpoints if endpoint.exposed]
-        self.app.push_screen(
-            CopyDialog(
-                [
-                    ("Addresses", "", "\n".join(endpoint.url for endpoint in outside)),
-                    (
-                        "Calls",
-                        "",
-                        "\n".join(call(endpoint, view.platform, self.session.loopbacks) for endpoint in outside),
-                    ),
-                    ("Next commands", "", "\n".join(step.command for step in self.session.next_steps())),
-                ]
-            )
-        )
+        session = self.session
+        outside = [endpoint for endpoint in session.view.endpoints if endpoint.exposed]
+        texts = {
+            "Addresses": [endpoint.url for endpoint in outside],
+            "Calls": [call(endpoint, session.view.platform, session.loopbacks) for endpoint in outside],
+            "Next commands": [step.command for step in session.next_steps()],
+        }
+        self.app.push_screen(CopyDialog([(title, "", "\n".join(lines)) for title, lines in texts.items()]))
+
+
+class ReachScreen(_SessionScreen):
+    """Shows the checks of a session while they finish."""
+
+    heading = "Reachability"
+    DEFAULT_CSS = """
+    ReachScreen #answer { padding: 0 0 0 1; overflow-y: hidden; background: $background; }
+    ReachScreen ReachabilityPanel { background: $background; }
+    ReachScreen.-tall #answer { margin-top: 1; }
+    """
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("k", "recheck", "Check again", id="reach.again", tooltip="Run all checks again, also from pods"),
+        Binding("c", "connect", "Connect", id="reach.connect", tooltip="Show how an application connects"),
+        Binding("w", "watch", "Dashboard", id="reach.watch", tooltip="Watch the deployed network"),
+        Binding("escape", "back", "Back", id="back", tooltip="Go back to the deployment"),
+        Binding("o", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all names"),
+        Binding("a", "every", "All checks", id="reach.all", tooltip="List every check"),
+        _COPY,
+    ]
+
+    def __init__(self, session: Session) -> None:
+        super().__init__(session)
+        #: the session whose checks are shown: the deployment, or the latest repetition of its checks
+        self._checked = session
+        self._drawn: tuple[object, ...] = ()
+        self._available: tuple[object, ...] = ()
+
+    def body(self) -> ComposeResult:
+        yield Lines(id="answer")
+        yield ReachabilityPanel(id="hosts")
+
+    def on_mount(self) -> None:
+        self.query_one("#answer").can_focus = False
+        self.query_one(ReachabilityPanel).focus()
+        self.set_interval(_REDRAW_EVERY, self.redraw)
+        self.redraw()
+
+    def on_lines_resized(self) -> None:
+        """Wrap the lines again for the new width."""
+        self.redraw()
+
+    def redraw(self) -> None:
+        """Draw the current state, if it has changed."""
+        view = self._checked.view
+        state = (id(view), view.revision, self.app.size)
+        if not self.is_current or not self.is_mounted or state == self._drawn:
+            return
+        self._drawn = state
+        self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None)
+        answer, lines = self.query_one("#answer", Lines), self._draw_answer()
+        answer.styles.height = len(lines) + 1
+        answer.show(lines)
+        available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
+        if available != self._available:  # drawing the footer is slow
+            self._available = available
+            self.refresh_bindings()
+
+    def _draw_answer(self) -> list[Line]:
+        """The answer and the Ledger line. A large terminal also has room for the drawing of the network."""
+        view, (width, height) = self._checked.view, self.app.size
+        canvas = Canvas(max(20, width - 2))
+        rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
+        lines = draw_answer(rows_by_origin, canvas, is_running=view.finished is None)
+        lines += ledger_line(ledger(view.checks), canvas)
+        if view.finished is not None and view.finished.error and not view.checks:
+            lines += draw_problem(from_run(view.finished), canvas)
+        if self.has_class("-tall") and len(view.clusters) > 1:
+            drawing = describe_run(self.session.view, with_topics=False).with_links(find_links(view.checks))
+            lines += [(), *draw(drawing, Canvas(canvas.width, height // 7)).lines]
+        return lines
+
+    # ------------------------------------------------------------ actions
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Hide keys that do nothing now."""
+        deployment, view = self.session.deployment, self.session.view
+        if action == "recheck":
+            return deployment is not None and self._checked.view.finished is not None
+        if action == "watch":
+            return deployment is not None and deployment.watch is not None and view.finished is not None
+        if action in ("copy", "connect"):
+            return bool(view.endpoints)
+        if action == "every":
+            return bool(self._checked.view.checks)
+        return super().check_action(action, parameters)
+
+    def action_problems(self) -> None:
+        """Switch between problems and all names."""
+        self.query_one(ReachabilityPanel).toggle_problems()
+
+    def action_every(self) -> None:
+        """List every check."""
+        self.app.push_screen(CheckScreen(*ordered(self._checked.view.checks), title="All checks"))
+
+    def action_recheck(self) -> None:
+        """Run all checks again."""
+        self._checked = self.session.checked_again()
+        cast("RunHost", self.app).sessions.append(self._checked)
+        self.redraw()
+
+    def action_connect(self) -> None:
+        """Show the endpoints with example calls."""
+        self.app.push_screen(EndpointsScreen(self.session))
+
+    def action_watch(self) -> None:
+        """Open the dashboard."""
+        deployment = self.session.deployment
+        if deployment is not None and deployment.watch is not None:
+            deployment.watch(self.app)
 
     def commands(self) -> Iterable[Command]:
         """Palette commands, in addition to the keys."""
-        yield Command("Show the steps", "The deployment's steps", lambda: cast("RunHost", self.app).show_run(self.session))  # fmt: skip
+        host = cast("RunHost", self.app)
+        yield Command("Show the steps", "The deployment's steps", lambda: host.show_run(self.session))
+
+
+class EndpointsScreen(_SessionScreen):
+    """The endpoints of a deployed network with example calls, its files, and the next commands."""
+
+    heading = "Connect an application"
+    BINDINGS: ClassVar[list[BindingType]] = [_COPY]
+
+    def body(self) -> ComposeResult:
+        yield with_help(Lines(id="endpoints", classes="panel"), "Press y to copy the addresses or the example calls.")
+
+    def on_mount(self) -> None:
+        self.query_one("#endpoints").focus()
+
+    def on_lines_resized(self) -> None:
+        """Wrap the lines for the width."""
+        box, session = self.query_one("#endpoints", Lines), self.session
+        files = [("preset", session.deployment.preset)] if session.deployment and session.deployment.preset else []
+        files += [("report", str(session.report / "report.html"))] if session.report is not None else []
+        steps = session.next_steps()
+        box.show(
+            draw_connection_help(session.view, Canvas(box.room), files=files, steps=steps, loopbacks=session.loopbacks)
+        )

@@ -27,25 +27,29 @@ from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views import run_panels
 from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.run_drawing import describe_run
-from bevel_tui.views.run_outline import list_activity, name_step
+from bevel_tui.views.run_outline import list_activity
 from bevel_tui.views.run_parts import BAD, StepView
-from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.run_problems import list_run_problems
+from bevel_tui.views.run_progress import draw_progress
+from bevel_tui.views.run_topics import name_place
+from bevel_tui.views.state_labels import Line, clean, join_words
+from bevel_tui.views.text_width import Canvas, command
 
 if TYPE_CHECKING:
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.deployment.session import Deployment, Session
 
-#: seconds between two looks at the run
-LOOK_EVERY = 0.1
+#: seconds between two drawings of the run
+_REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
 _NEEDS = (
-    "Problems with causes and remedies, and DNS records to create. Press y to copy them.\n\n"
-    "Press y to copy the records in your DNS provider's format. The run continues after you fix the problem or "
-    "create the records. Press t to retry a failed step."
+    "What the run needs from you, or its result. Press y to copy it.\n\n"
+    "DNS records can be copied in your provider's format, and the run continues when they exist. "
+    "After you fix a problem, press t to retry the failed steps."
 )
-_MAP = f"Each cluster goes through five phases. Press s to see their steps.\n\n{NetworkMap.help_text}"
+_MAP = f"Click a cluster to see its steps, their events and their logs.\n\n{NetworkMap.help_text}"
 _DETAIL = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
 
 
@@ -53,16 +57,41 @@ class DeployScreen(BaseScreen):
     """Shows a session. If it gets a `Deployment`, it starts one."""
 
     heading = "Deploy"
+    DEFAULT_CSS = """
+    DeployScreen #progress, DeployScreen #needs, DeployScreen #activity { padding: 0 0 0 1; background: $background; }
+    DeployScreen #progress { overflow-y: hidden; }
+    DeployScreen.-tall #progress { margin: 1 0; }
+    DeployScreen.-tall #map { margin-bottom: 1; }
+    DeployScreen #panels { layout: horizontal; height: 1fr; }
+    DeployScreen #side, DeployScreen #activity { width: 1fr; height: 1fr; }
+    DeployScreen #tree, DeployScreen #detail, DeployScreen #needs { display: none; height: 1fr; }
+    DeployScreen.-needed #needs { display: block; }
+    DeployScreen.-ended #activity, DeployScreen.-needed.-low #activity { display: none; }
+
+    /* the tree of steps stands beside the problems and the details; above them on a narrow terminal */
+    DeployScreen.-steps #map, DeployScreen.-steps #activity { display: none; }
+    DeployScreen.-steps #tree { display: block; width: 11fr; }
+    DeployScreen.-steps #side { width: 9fr; }
+    DeployScreen.-steps #detail { display: block; }
+    DeployScreen.-steps.-narrow #panels { layout: vertical; }
+    DeployScreen.-steps.-narrow #tree { width: 1fr; height: 11fr; }
+    DeployScreen.-steps.-narrow #side { width: 1fr; height: 10fr; }
+    DeployScreen.-steps.-narrow.-low #needs { display: none; }
+    DeployScreen.-steps.-narrow.-low.-needs-first #needs { display: block; height: 1fr; }
+    DeployScreen.-steps.-narrow.-low.-needs-first #detail { display: none; }
+    """
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Label each panel with a letter"),
         Binding("ctrl+q", "app.quit", "Quit", show=False, id="quit", priority=True),
+        Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed steps"),
         Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the drawing and the list of all steps"),
         Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
-        Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed step"),
         Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
         Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run. Keep or remove what it created"),
         Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, remedies or the example call"),
-        Binding("r", "reach", "Checks", id="run.reach", tooltip="Show checks, endpoints and next steps"),
+        Binding(
+            "r", "reach", "Reachability", id="run.reach", tooltip="Show which names can be reached, and from where"
+        ),
         Binding("i", "send", "Send", id="run.send", tooltip="Send a transaction, and watch it arrive in each cluster"),
         Binding("w", "watch", "Dashboard", id="run.watch", tooltip="Watch the deployed network"),
         Binding(
@@ -106,9 +135,9 @@ class DeployScreen(BaseScreen):
         with Container(id="panels"):
             yield RunTree(id="tree", classes="panel")
             with Vertical(id="side"):
-                yield with_help(Lines(id="needs", classes="panel"), _NEEDS)
+                yield with_help(Lines(id="needs"), _NEEDS)
                 yield with_help(
-                    Lines(id="activity", classes="panel"),
+                    Lines(id="activity"),
                     "The steps that run now, then the finished ones. Press s for all steps.",
                 )
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
@@ -117,37 +146,36 @@ class DeployScreen(BaseScreen):
         super().on_mount()
         self.query_one("#progress").can_focus = False
         self.query_one(RunTree).border_title = "Steps"
-        self.query_one("#activity").border_title = "Activity"
         self.query_one(NetworkMap).focus()
         if self.session.deployment is not None and self.session.deployment.destroy:
             self.heading = self.header.heading = "Destroy"
-        self.set_interval(LOOK_EVERY, self._look_in_time)
-        self.look()
+        self.set_interval(_REDRAW_EVERY, self._redraw_in_time)
+        self.redraw()
 
     def on_screen_resume(self) -> None:
         """Draw again when the user returns to the screen."""
         self._drawn = ()
         self._rest = 0.0
-        self.look()
+        self.redraw()
 
     def on_lines_resized(self) -> None:
         """Wrap the lines again for the new width."""
         self._drawn = ()
-        self.look()
+        self.redraw()
 
-    # ------------------------------------------------------------ looking
+    # ------------------------------------------------------------ drawing
 
     def _current_time(self) -> float:
         return cast("RunHost", self.app).clock()
 
-    def _look_in_time(self) -> None:
+    def _redraw_in_time(self) -> None:
         """Draw, unless the last drawing was slow. Drawing takes at most a quarter of the time, so that keys respond
         quickly.
         """
         began = monotonic()
         if began < self._rest:
             return
-        self.look()
+        self.redraw()
         if self.is_current:
             self._rest = float("inf")
             self.call_after_refresh(self._rest_after_drawing, began)
@@ -155,7 +183,7 @@ class DeployScreen(BaseScreen):
     def _rest_after_drawing(self, began: float) -> None:
         self._rest = monotonic() + 3 * (monotonic() - began - 0.01)
 
-    def look(self) -> None:
+    def redraw(self) -> None:
         """Draw the run, if it has changed or a second has passed."""
         if not self.is_current or not self.is_mounted:
             return
@@ -171,17 +199,18 @@ class DeployScreen(BaseScreen):
         if state == self._drawn:
             return
         self._drawn = state
-        tree.look(view, current_time)
+        tree.show_run(view, current_time)
         header = self.header
         header.network, header.simulated = self.session.network, bool(view.simulated)
         progress = self.query_one("#progress", Lines)
-        canvas = Canvas(max(20, progress.size.width - 2))
-        progress.show(run_panels.progress(view, current_time, canvas, with_path=self._shows_steps))
-        self._look_at_needs()
+        lines = draw_progress(view, current_time, Canvas(max(20, self.app.size.width - 2)))
+        progress.styles.height = len(lines)
+        progress.show(lines)
+        needed_lines = self._draw_needs()
         if self._shows_steps:
-            self._look_at_step()
+            self._draw_step()
         else:
-            self._look_at_network()
+            self._draw_network(len(lines) + needed_lines)
         can = tuple(
             self.check_action(action, ())
             for action in ("pause", "retry", "reach", "copy", "cancel", "practise", "watch", "send")
@@ -190,64 +219,70 @@ class DeployScreen(BaseScreen):
             self._can = can
             self.refresh_bindings()
 
-    def _look_at_needs(self) -> None:
-        needs = self.query_one("#needs", Lines)
-        width = needs.room if needs.size.width else self.app.size.width - 5  # the box has no width before it is shown
-        canvas = Canvas(width, self.app.size.height - 12)
-        lines = run_panels.needs(self.session.view, canvas)
-        lines += self._list_next_keys(canvas)
+    def _draw_needs(self) -> int:
+        """Show what the user must do, or the result. Returns the number of lines that the drawing must leave free."""
+        view, needs = self.session.view, self.query_one("#needs", Lines)
+        width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
+        canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
+        blocks = [run_panels.draw_needs(view, canvas), self._list_retry_keys(canvas)]
+        result = [*run_panels.draw_result(view, canvas), *self._list_addresses(canvas), *self._list_next_keys(canvas)]
+        blocks.insert(0 if view.finished is not None and view.finished.exit_code == 0 else 1, result)
+        lines = [line for block in blocks if block for line in ((), *block)][1:]
         self.set_class(bool(lines), "-needed")
-        finished = self.session.view.finished
-        self.set_class(finished is not None and finished.exit_code == 0, "-succeeded")
-        in_view = bool(lines) and (self._tab == "needs" or not self._chose_tab)
-        self.set_class(in_view, "-needs-first")
-        narrow, room = self.has_class("-narrow"), self.query_one("#side").size.height
-        has_ended = finished is not None
-        self.set_class(has_ended, "-ended")
-        is_alone = not self._shows_steps and (has_ended or self.has_class("-low"))
-        needs.styles.height = (
-            None
-            if is_alone or (narrow and self._shows_steps)
-            else min(len(lines) + 2, room * 3 // (5 if self._shows_steps else 4))
-        )
-        needs.border_title = "Result" if has_ended else run_panels.needs_title(self.session.view)
+        self.set_class(bool(lines) and (self._tab == "needs" or not self._chose_tab), "-needs-first")
+        self.set_class(view.finished is not None, "-ended")
+        is_alone = not self._shows_steps and (view.finished is not None or self.has_class("-low"))
+        is_sized_by_styles = is_alone or (self.has_class("-narrow") and self._shows_steps)
+        room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
+        needs.styles.height = None if is_sized_by_styles else min(len(lines) + 1, room)
         needs.show(lines)
+        return len(lines)
+
+    def _name_key(self, action: str) -> str:
+        """The key of an action, which the user's keymap may have changed."""
+        bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
+        return self.app.get_key_display(bindings[-1]) if bindings else ""
+
+    def _list_keys(self, canvas: Canvas, offers: dict[str, str]) -> list[Line]:
+        keys = [(key, words) for action, words in offers.items() if (key := self._name_key(action))]
+        return run_panels.list_keys(canvas, "Next", keys) if keys else []
+
+    def _list_retry_keys(self, canvas: Canvas) -> list[Line]:
+        if self.has_class("-low") or self._shows_steps or not self.check_action("retry", ()):
+            return []
+        return self._list_keys(
+            canvas, {"retry": "retry", "tab('logs')": "logs", "steps": "all steps", "cancel": "cancel"}
+        )
 
     def _list_next_keys(self, canvas: Canvas) -> list[Line]:
-        """After the run: a call that the user can paste, and the keys that lead on."""
+        """After the run: the keys that lead on."""
         view = self.session.view
         if view.finished is None or view.command != "deploy":
             return []
-        addresses = self._list_addresses(canvas) if view.finished.exit_code == 0 else []
-        offers = [("r", "endpoints and checks")] if view.finished.outcome in ("ok", "unreachable") else []
-        offers += [("i", "send a transaction")] if self.check_action("send", ()) else []
-        offers += [("w", "dashboard")] if self.check_action("watch", ()) else []
-        offers += [("b", "break something")] if self.check_action("practise", ()) else []
-        offers += [("Esc", "edit")] if self._from_wizard else []
-        keys = run_panels.list_keys(canvas, "Next:", offers) if offers else []
-        # in a low terminal, the addresses must not push the keys out of sight
-        return [*keys, *addresses] if self.has_class("-low") else [*addresses, *keys]
+        offers = {"reach": "reachability"} if view.checks else {}
+        offers |= {"send": "send a transaction", "watch": "dashboard", "practise": "break something"}
+        return self._list_keys(canvas, offers | ({"back": "edit"} if self._from_wizard else {}))
 
     def _list_addresses(self, canvas: Canvas) -> list[Line]:
-        """One address of each organization, and a call of the first one. A low terminal has the call behind the key r."""
+        """One address of each organization. A large terminal also has a call of the first one."""
         view = self.session.view
-        shown = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main][:4]
-        if not shown:
+        endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
+        if not endpoints or view.finished is None or view.finished.exit_code != 0:
             return []
+        shown = endpoints[: 2 if self.has_class("-low") else 4]
         width = max(len(endpoint.organization) for endpoint in shown)
-        lines: list[Line] = [
-            (),
-            (("Addresses", "bold"),),
-            *(canvas.fit((f"  {e.organization:<{width}}  ", "dim"), e.url) for e in shown),
+        texts = [f"{endpoint.organization:<{width}}  {endpoint.url}" for endpoint in shown]
+        texts += [f"and {len(endpoints) - len(shown)} more"] if len(endpoints) > len(shown) else []
+        lines = [
+            line
+            for number, text in enumerate(texts)
+            for line in run_panels.draw_fact(canvas, "" if number else "Addresses", text)
         ]
         if self.has_class("-low"):
-            return lines[1:]
+            return lines
         if example := self._write_example_call():
-            lines += [
-                (),
-                (("Call a node yourself", "bold"), ("  y copies it", "dim")),
-                *run_panels.command(canvas, example),
-            ]
+            first, *rest = command(canvas, example, indent=run_panels.LABEL)
+            lines += [(("Try it".ljust(run_panels.LABEL), "bold"), *first[1:]), *rest]
         return [*lines, ()]
 
     def _write_example_call(self) -> str:
@@ -259,16 +294,18 @@ class DeployScreen(BaseScreen):
             return ""
         return call(endpoint, view.platform, loopbacks) if endpoint is not None else ""
 
-    def _look_at_network(self) -> None:
+    def _draw_network(self, used_lines: int) -> None:
+        """The drawing gets the lines that the answer and the problems leave, but always enough for a small table."""
         view, height = self.session.view, self.app.size.height
-        is_crowded = self.has_class("-low") and self.has_class("-needed")
-        self.query_one(NetworkMap).show_drawing(describe_run(view), 6 if is_crowded else height // 2)
+        free = height - 3 - used_lines - (3 if self.has_class("-tall") else 0)
+        most_lines = max(min(len(view.clusters) + 1, 5), min(free, height // 2))
+        self.query_one(NetworkMap).show_drawing(describe_run(view), most_lines)
         self.header.crumbs = ()
         self.session.control.watched = None
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
             lines = list_activity(view, self._current_time(), Canvas(activity.room, activity.content_region.height))
-            activity.show(lines or [(("No step has started yet.", "dim"),)])
+            activity.show(lines)
 
     def action_steps(self) -> None:
         """Switch between the drawing and the tree of steps."""
@@ -280,7 +317,7 @@ class DeployScreen(BaseScreen):
             self._shows_steps = shows_steps
             self.set_class(shows_steps, "-steps")
             self.set_focus(self.query_one(RunTree if shows_steps else NetworkMap))
-        self.look()
+        self.redraw()
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
         """Show the steps of a cluster or an organization."""
@@ -294,7 +331,7 @@ class DeployScreen(BaseScreen):
         stack = self.app.screen_stack
         return self in stack[1:] and hasattr(stack[stack.index(self) - 1], "draft")
 
-    def _look_at_step(self) -> None:
+    def _draw_step(self) -> None:
         detail = self.query_one("#detail", TabbedLines)
         row = self.query_one(RunTree).chosen
         step = row.step if row is not None else None
@@ -305,7 +342,7 @@ class DeployScreen(BaseScreen):
         self.header.crumbs = crumbs
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
-        detail.border_subtitle = clean(name_step(step) if step is not None else crumbs[0] if crumbs else "")
+        detail.border_subtitle = clean(name_place(step) if step is not None else crumbs[0] if crumbs else "")
         lines = self._detail_lines(step, tab, Canvas(detail.room, detail.content_region.height))
         detail.show(lines, (row and row.key, tab), tail=tab != "step")
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
@@ -326,7 +363,7 @@ class DeployScreen(BaseScreen):
     def on_run_tree_chosen(self) -> None:
         """Another row."""
         if self._shows_steps:
-            self._look_at_step()
+            self._draw_step()
 
     def on_tab_chosen(self, event: TabChosen) -> None:
         """A click on a tab."""
@@ -344,13 +381,12 @@ class DeployScreen(BaseScreen):
         row = self.query_one(RunTree).chosen
         return row.step if row is not None else None
 
-    def _failed_step(self) -> StepView | None:
-        """The failed step that `t` retries: the selected one, or the only one."""
-        step, view = self._selected_step(), self.session.view
-        if step is not None and step.state in BAD:
-            return step
-        bad = [s for s in view.steps.values() if s.state in BAD]
-        return bad[0] if len(bad) == 1 else None
+    def _list_retried_steps(self) -> list[StepView]:
+        """The steps that `t` retries: the one selected in the tree if it has failed, else all failed steps."""
+        step = self._selected_step()
+        if self._shows_steps and step is not None and step.state in BAD:
+            return [step]
+        return [step for step in self.session.view.steps.values() if step.state in BAD]
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Hide keys that do nothing now."""
@@ -359,7 +395,7 @@ class DeployScreen(BaseScreen):
         if action in ("pause", "extend", "cancel"):
             return going or (action == "cancel" and view is not None and view.finished is None)
         if action == "retry":
-            return going and self._failed_step() is not None
+            return going and bool(self._list_retried_steps())
         if action in ("practise", "watch"):
             deployment = self.session.deployment if self.is_mounted else None
             ended = view is not None and view.finished is not None and view.finished.exit_code == 0
@@ -383,11 +419,11 @@ class DeployScreen(BaseScreen):
             self.notify("Running steps continue. Press p again to start new steps.", title="Paused")
 
     def action_retry(self) -> None:
-        """Retry the failed step."""
-        step = self._failed_step()
-        if step is not None:
+        """Retry the failed steps."""
+        steps = self._list_retried_steps()
+        for step in steps:
             self.session.control.retry(step.id)
-            self.notify(f"Retrying {step.label}.")
+        self.notify(clean(f"Retrying {join_words([name_place(step) for step in steps])}."))
 
     def action_extend(self) -> None:
         """Ask how much more time the step or the run gets."""
@@ -436,25 +472,22 @@ class DeployScreen(BaseScreen):
 
     def _may_copy(self) -> bool:
         view = self.session.view
-        has_remedy = bool(view.open_findings) or any(step.remedy for step in view.steps.values())
-        return has_remedy or any(run_panels.waiting(view)) or bool(self._write_example_call())
+        return bool(list_run_problems(view) or view.list_awaited_domains() or self._write_example_call())
 
     def _copyable_texts(self) -> list[tuple[str, str, str]]:
         """The texts that can be copied now, as (title, help, text)."""
         from bevel_tui import api
 
         texts = []
-        for event in run_panels.waiting(self.session.view):
+        for event in self.session.view.list_awaited_domains():
             for form in api.dns_forms():
                 try:
                     text = api.dns_recipe(event, form)
                 except ValueError:  # this format cannot express these records
                     continue
                 texts.append((f"{event.domain}: {form}", f"{len(event.records)} records", text))
-        remedies = [finding.remedy for _, finding in self.session.view.open_findings]
-        remedies += [step.remedy for step in self.session.view.steps.values() if step.state in BAD and step.remedy]
-        if remedies:
-            texts.append(("Remedies", "", "\n".join(dict.fromkeys(remedies))))
+        if problems := list_run_problems(self.session.view):
+            texts.append(("Problems and remedies", "", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
         if example := self._write_example_call():
             texts.append(("Example call", "", example))
         return texts
@@ -477,7 +510,7 @@ class DeployScreen(BaseScreen):
         try:
             await practise(self.app)
         except BevelError as error:
-            self.notify(error.remedy, title=error.message, severity="error")
+            self.notify(format_problem(from_error(error)), severity="error")
 
     def action_watch(self) -> None:
         """Open the dashboard."""
@@ -497,7 +530,7 @@ class DeployScreen(BaseScreen):
 
     def places(self) -> Iterable[Command]:
         """The steps, and the pages of the run."""
-        yield Command("Checks and summary", "page reachability endpoints", self.action_reach)
+        yield Command("Reachability", "page checks endpoints", self.action_reach)
         for tab, title in (("needs", "Problems"), ("step", "State"), ("events", "Events"), ("logs", "Logs")):
             yield Command(title, "panel", partial(self.action_tab, tab))
         for step in self.session.view.steps.values():

@@ -69,7 +69,7 @@ class RunTree(Lines):
         """The selected row."""
         return self._rows[self._cursor] if self._cursor < len(self._rows) else None
 
-    def look(self, view: RunView, now: float) -> None:
+    def show_run(self, view: RunView, now: float) -> None:
         """Show the current state of the run. The cursor stays on its row, even if the row has moved."""
         self._view, self._now = view, now
         self._rebuild_rows()
@@ -189,7 +189,7 @@ class RunTree(Lines):
     def action_follow(self) -> None:
         """Follow the most urgent step again."""
         self.following = True
-        self.look(self._view, self._now)
+        self.show_run(self._view, self._now)
 
     def _set_row_open(self, row: Row, is_open: bool) -> None:
         self.following = False

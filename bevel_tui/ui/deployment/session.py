@@ -14,6 +14,7 @@ import asyncio
 import dataclasses
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -22,7 +23,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, RunFinished, RunOutcome
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
-from bevel_tui.views.run_panels import without_records
+from bevel_tui.views.preparation import Preparation
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
@@ -36,6 +37,8 @@ _BATCH = 100
 _PATIENCE = 3.0
 #: turns a Network into the one to deploy and its kubeconfig, for as long as the context is open (simulated clusters)
 Clusters = Callable[["Network"], AbstractAsyncContextManager["tuple[Network, str | None]"]]
+#: starts the clusters of a Network, reports that as steps, and returns the Network to deploy
+StartClusters = Callable[["Network", Callable[[AnyEvent], None]], Awaitable["Network"]]
 
 
 @dataclasses.dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,6 +53,7 @@ class Deployment:
     options: RunOptions
     preset: str | None = None
     clusters: Clusters | None = None
+    start_clusters: StartClusters | None = None
     flags: str = ""
     rehearsal: bool = False
     check: bool = False
@@ -73,6 +77,11 @@ class Deployment:
         from bevel_tui import api
 
         network, options = self.network, self.options
+        if self.start_clusters is not None:
+            preparation = Preparation(partial(self.start_clusters, network), control.cancel)
+            async for event in preparation.follow():
+                yield event
+            network = preparation.result
         if self.clusters is not None:
             network, kubeconfig = await stack.enter_async_context(self.clusters(network))
             options = dataclasses.replace(options, kubeconfig=kubeconfig)
@@ -153,7 +162,13 @@ class Session:
         network, options = self._used[-1] if self._used else (self.deployment.network, self.deployment.options)
         options = dataclasses.replace(options, vantage="both")
         repetition = dataclasses.replace(
-            self.deployment, network=network, options=options, clusters=None, check=True, destroy=False
+            self.deployment,
+            network=network,
+            options=options,
+            clusters=None,
+            start_clusters=None,
+            check=True,
+            destroy=False,
         )
         return repetition.session(self._clock)
 
@@ -168,7 +183,7 @@ class Session:
             flags=deployment.flags,
             kubeconfig=None if deployment.rehearsal else deployment.options.kubeconfig,
             rehearsal=deployment.rehearsal,
-            records_missing=any(without_records(self.view)),
+            records_missing=bool(self.view.list_missing_domains()),
             checks=self.view.checks,
             network=deployment.network if deployment.preset is None else None,
         )

@@ -9,7 +9,9 @@ from bevel_tui import __version__
 from bevel_tui.records.checks import CATEGORIES
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.run_drawing import describe_run, draw_proof
+from bevel_tui.views.host_rows import HERE, list_rows_by_origin
+from bevel_tui.views.host_table import draw_answer, draw_table
+from bevel_tui.views.run_drawing import describe_run
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
@@ -75,9 +77,11 @@ def of(view: RunView) -> dict[str, Any]:
 
 
 def _draw_network(view: RunView) -> list[Line]:
-    """The drawing and the grid of checks of the screen, as lines of (text, style)."""
+    """The drawing and the reachability table of the screen, as lines of (text, style)."""
     canvas = Canvas(_DRAWING_WIDTH)
-    proof = draw_proof(view, canvas)
+    rows_by_origin = list_rows_by_origin(view.checks)
+    table = [entry.line for entry in draw_table(rows_by_origin[HERE], canvas)] if rows_by_origin.get(HERE) else []
+    proof = [*draw_answer(rows_by_origin, canvas), (), *table] if table else []
     return [*draw(describe_run(view), canvas).lines, *([(), *proof] if proof else [])]
 
 

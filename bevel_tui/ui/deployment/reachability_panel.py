@@ -1,0 +1,253 @@
+"""The reachability table as one widget: the origins, the rows, and the selected row in words.
+
+The titles and the words stay in place while the rows scroll. So the widget keeps its own position in the rows, and
+shows only the lines that fit.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import ClassVar
+
+from rich.cells import cell_len
+from textual import events
+from textual.binding import Binding, BindingType
+from textual.strip import Strip
+
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views import host_table
+from bevel_tui.views.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
+from bevel_tui.views.state_labels import Line, Span
+from bevel_tui.views.text_filter import is_match
+from bevel_tui.views.text_width import Canvas
+
+#: from this width on, the words stand beside a table of `_TABLE_WIDTH` cells
+_SIDE_BY_SIDE, _TABLE_WIDTH = 126, 80
+
+
+class ReachabilityPanel(Lines):
+    """Shows check results with one row for each host name. It selects the first failure until the user chooses."""
+
+    help_text = (
+        "Left and Right choose where the checks ran. Enter shows all checks of a name.\n\n"
+        "Each row follows a connection: DNS, TCP, TLS, then the answer of the node. ✓ passed, ✗ failed, ! warning, "
+        "· not tested because an earlier stage failed. A dash means that the stage does not apply to the name."
+    )
+    DEFAULT_CSS = "ReachabilityPanel { height: 1fr; overflow-y: hidden; }"
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("enter", "open", "Details", id="hosts.open", tooltip="Show all checks of the selected name"),
+        Binding("left", "switch(-1)", "Previous origin", show=False, id="hosts.left"),
+        Binding("right", "switch(1)", "From", id="hosts.right", tooltip="Show the checks from the next cluster"),
+        Binding("up", "move(-1)", show=False, id="hosts.up"),
+        Binding("down", "move(1)", show=False, id="hosts.down"),
+        Binding("pageup", "move(-10)", show=False, id="hosts.page-up"),
+        Binding("pagedown", "move(10)", show=False, id="hosts.page-down"),
+        Binding("home", "move(-1000000)", show=False, id="hosts.first"),
+        Binding("end", "move(1000000)", show=False, id="hosts.last"),
+    ]
+
+    def __init__(self, *, id: str | None = None, classes: str | None = None) -> None:
+        super().__init__(id=id, classes=classes)
+        self.rows_by_origin: dict[str, list[HostRow]] = {}
+        self._source: tuple[tuple[CheckResult, ...], bool] | None = None
+        self._only_problems = False
+        #: the user's choices; None until there is one
+        self._origin: str | None = None
+        self._key: tuple[str, ...] | None = None
+        #: the first visible line of the table
+        self._top = 0
+        self._table_width = 0
+        #: the lines right of the table; they begin at the line of its titles
+        self._beside: list[Line] = []
+        #: for clicks: the row of each visible line, and the columns of each origin
+        self._row_at: dict[int, HostRow] = {}
+        self._origin_at: dict[str, range] = {}
+
+    def show_checks(self, checks: Sequence[CheckResult], *, is_running: bool = False) -> None:
+        """Show these results. `is_running`: more will arrive."""
+        if (tuple(checks), is_running) != self._source:
+            self._source = (tuple(checks), is_running)
+            self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running)
+            self._draw()
+
+    def toggle_problems(self) -> None:
+        """Switch between all rows and those with a problem."""
+        self._only_problems = not self._only_problems
+        self._draw()
+
+    def show_from_pods(self) -> None:
+        """Show the checks from a cluster: the first one with a failure, else the first one."""
+        clusters = [origin for origin in self.rows_by_origin if origin != HERE]
+        self._origin = min(clusters, key=lambda origin: not self._has_failure(origin), default=None)
+        self._draw()
+
+    def filter_by(self, pattern: str) -> str:
+        """Show only the rows that match."""
+        self.pattern = pattern
+        self._draw()
+        return f"{len(self.rows)} of {len(self.rows_by_origin.get(self.origin, ()))}"
+
+    @property
+    def origin(self) -> str:
+        """Where the shown checks ran."""
+        if self._origin is not None and self._origin in self.rows_by_origin:
+            return self._origin
+        return min(self.rows_by_origin, key=lambda origin: not self._has_failure(origin), default=HERE)
+
+    @property
+    def rows(self) -> list[HostRow]:
+        """The rows that the filters leave."""
+        return [
+            row
+            for row in self.rows_by_origin.get(self.origin, ())
+            if (is_bad(row.state) or not self._only_problems) and is_match(f"{row.host} {row.answer}", self.pattern)
+        ]
+
+    @property
+    def selected(self) -> HostRow | None:
+        """The selected row."""
+        return min(self.rows, key=lambda row: row.key != self._key, default=None)
+
+    def _has_failure(self, origin: str) -> bool:
+        return host_table.judge_origin(self.rows_by_origin[origin]) == "failed"
+
+    # ------------------------------------------------------------ drawing
+
+    def on_resize(self) -> None:
+        """Lay out the table for the new size."""
+        self._draw()
+
+    def _draw(self) -> None:
+        canvas, selected = Canvas(self.room, self.content_region.height), self.selected
+        self._row_at, self._beside = {}, []
+        if not canvas.height:
+            return
+        if selected is None:
+            origins = [self._draw_origins(canvas), ()] if self.rows_by_origin else []
+            self.show([*origins, canvas.fit((f" {self._explain_no_rows()}", "dim"))])
+            return
+        if canvas.width >= _SIDE_BY_SIDE:
+            self._table_width = _TABLE_WIDTH
+            table = self._draw_table(selected, canvas, canvas.height)
+            words = host_table.explain_path(selected, self.origin, Canvas(canvas.width - _TABLE_WIDTH - 4))
+            self._beside = [((" │ ", "dim"), *line) for line in [*words, *[()] * canvas.height][: canvas.height - 2]]
+            self.show(table)
+        else:
+            self._table_width = canvas.width
+            words = host_table.explain_row(selected, self.origin, Canvas(canvas.width - 1))
+            # a steady height keeps the rows from jumping when the selection moves
+            word_room = min(max(len(words), 4), max(1, canvas.height // 2 - 1))
+            table = self._draw_table(selected, canvas, canvas.height - word_room)
+            self.show([*table, *(((" ", ""), *line) for line in words[: canvas.height - len(table)])])
+        self.refresh()
+
+    def _draw_table(self, selected: HostRow, canvas: Canvas, height: int) -> list[Line]:
+        """The origins, the titles, the rows around the selected one, and a rule that counts the others."""
+        titles, *table = host_table.draw_table(self.rows, Canvas(self._table_width))
+        lines = [self._draw_origins(canvas), *([()] if self._table_width < canvas.width else []), titles.line]
+        room = max(1, min(len(table), height - len(lines) - 1))
+        cursor = next(number for number, entry in enumerate(table) if entry.row is selected)
+        self._top = max(0, min(self._top, cursor - 1, len(table) - room), cursor - room + 1)
+        for line, row in table[self._top : self._top + room]:
+            if row is not None:
+                self._row_at[len(lines)] = row
+            lines.append(line)
+        hidden = {"above": table[: self._top], "below": table[self._top + room :]}
+        counts = {side: sum(entry.row is not None for entry in entries) for side, entries in hidden.items()}
+        more = ", ".join(f"{count} more {side}" for side, count in counts.items() if count)
+        if more or self._table_width == canvas.width:
+            lines.append(((" " + (f" {more} ──" if more else "").rjust(self._table_width - 1, "─"), "dim"),))
+        return lines
+
+    def _explain_no_rows(self) -> str:
+        if self.pattern:
+            return "No name matches the filter."
+        if self._only_problems and self.rows_by_origin:
+            return "No problems."
+        return (
+            "The names appear here when their nodes have started."
+            if self._source and self._source[1]
+            else "No name was checked."
+        )
+
+    def _draw_origins(self, canvas: Canvas) -> Line:
+        """The origins as tabs. If they do not fit, the line starts near the selected one."""
+        tabs = {name: host_table.draw_origin(name, rows, canvas) for name, rows in self.rows_by_origin.items()}
+        names, current = list(tabs), self.origin
+        spans: list[Span] = [(" From ", "dim")]
+        first, last = 0, names.index(current)
+        while first < last and sum(cell_len(tabs[name][0]) + 2 for name in names[first : last + 1]) > canvas.width - 9:
+            first += 1
+        spans += [("…", "dim")] if first else []
+        self._origin_at = {}
+        for name in names[first:]:
+            text, kind = tabs[name]
+            start = sum(cell_len(shown) for shown, _ in spans)
+            spans.append((f" {text} ", "match" if name == current else kind))
+            self._origin_at[name] = range(start, start + cell_len(text) + 2)
+        return canvas.fit(*spans)
+
+    def render_line(self, y: int) -> Strip:
+        """Draw one line. The selected row has the colours of the cursor."""
+        row, strip = self._row_at.get(y), super().render_line(y)
+        if row is not None and row is self.selected:
+            cursor = "lines--cursor" if self.has_focus else "lines--cursor-blurred"
+            strip = self.strip(self._shown[y], self.get_component_rich_style(cursor, partial=True))
+        if not 0 <= y - 2 < len(self._beside):
+            return strip
+        left = strip.crop(0, self._table_width + 1)
+        return Strip.join([left, self.strip(self._beside[y - 2])]).crop(0, strip.cell_length)
+
+    # ------------------------------------------------------------ keys and mouse
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """A filter leaves only matches, so the keys for the next match stay with the screen."""
+        return action != "match" and super().check_action(action, parameters)
+
+    def action_move(self, by: int) -> None:
+        """Select another row."""
+        rows, selected = self.rows, self.selected
+        if selected is not None:
+            self._origin = self.origin
+            self._key = rows[max(0, min(rows.index(selected) + by, len(rows) - 1))].key
+            self._draw()
+
+    def action_switch(self, by: int) -> None:
+        """Show the checks from the next or the previous origin."""
+        names = list(self.rows_by_origin)
+        if names:
+            self._show_origin(names[(names.index(self.origin) + by) % len(names)])
+
+    def _show_origin(self, origin: str) -> None:
+        self._origin, self._key, self._top = origin, None, 0
+        self._draw()
+
+    def action_open(self) -> None:
+        """Show all checks of the selected row."""
+        if (row := self.selected) is not None:
+            self.app.push_screen(CheckScreen(*row.checks, title=row.host))
+
+    def on_click(self, event: events.Click) -> None:
+        """Select the clicked origin or row. A click on the selected row opens it."""
+        offset = event.get_content_offset(self)
+        if offset is None:
+            return
+        if offset.y == 0:
+            for origin, columns in self._origin_at.items():
+                if offset.x in columns:
+                    self._show_origin(origin)
+        elif (row := self._row_at.get(offset.y)) is not None and offset.x <= self._table_width:
+            if row is self.selected:
+                self.action_open()
+            self._origin, self._key = self.origin, row.key
+            self._draw()
+
+    def on_mouse_scroll_down(self) -> None:
+        """The wheel moves the selection."""
+        self.action_move(1)
+
+    def on_mouse_scroll_up(self) -> None:
+        """The wheel moves the selection."""
+        self.action_move(-1)

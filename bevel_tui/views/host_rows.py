@@ -1,0 +1,222 @@
+"""The results of checks as one row for each host name, as seen from this machine or from a pod in a cluster.
+
+A check tests one link, which several names can share: a zone, an address and port, a Service. This module joins the
+results by their ids and targets. A problem that belongs to no name gets a row of its own, so that none is hidden.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+
+from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
+from bevel_tui.views.checks import CELL, about, place
+
+HERE = "here"
+#: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
+PENDING, UNUSED = "planned", ""
+STAGES = ("DNS", "TCP", "TLS")
+_WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
+_DNS = ("dns-resolves", "dns-address")
+#: the checks whose target creates a row
+_NAMING = (*_DNS, "tls-handshake", "protocol")
+_SUBJECT = re.compile(r"^the (?:node|component|CA|transaction manager) (?:is )?")
+#: the answer in a few words, by the code of a check, or by the stage and the word of a pod
+_SHORT_ANSWERS = {
+    "dns-no-record": "no DNS record",
+    "dns-missing": "no DNS record",
+    "dns-unanswered": "no result from the pod",
+    "dns-wrong-address": "DNS has another address",
+    "dns-only-inside": "resolves only in pods",
+    "lb-no-address": "gateway has no address",
+    "lb-no-service": "gateway has no Service",
+    "port-missing": "gateway lacks the port",
+    "tcp-refused": "connection refused",
+    "tcp-timeout": "no response",
+    "tcp-unreachable": "no route to the host",
+    "tls-timeout": "handshake timed out",
+    "tls-closed": "no certificate",
+    "tls-other": "another certificate",
+    "tls-expired": "certificate expired",
+    "tls-expires-soon": "certificate expires soon",
+    "protocol-timeout": "no response",
+    "route-missing": "no route",
+    "route-no-service": "Service is missing",
+    "route-nobody-ready": "no pod is ready",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class HostRow:
+    """A host name. `stages` has a state for each of `STAGES`. A row without `host` is a problem of the whole cluster."""
+
+    cluster: str
+    host: str
+    state: str
+    answer: str
+    stages: tuple[str, ...] = ()
+    addresses: tuple[str, ...] = ()
+    seconds: float | None = None
+    #: all results about the name, in the order of a connection
+    checks: tuple[CheckResult, ...] = ()
+
+    @property
+    def key(self) -> tuple[str, ...]:
+        """Identifies the row while results arrive."""
+        return (self.cluster, self.host) if self.host else (self.cluster, self.checks[0].id, self.checks[0].target)
+
+    @property
+    def problem(self) -> CheckResult | None:
+        """The first broken link on the way to the name."""
+        return _find_problem(self.checks) if is_bad(self.state) else None
+
+
+def is_bad(state: str) -> bool:
+    """Whether a row or a check in this state needs attention."""
+    return state in ("failed", "warning")
+
+
+def find_worst_state(states: Iterable[str], default: str = "skipped") -> str:
+    """The most urgent of these states of cells or rows."""
+    return min((state for state in states if state), key=_WORST_FIRST.index, default=default)
+
+
+def list_rows_by_origin(checks: Sequence[CheckResult], *, is_running: bool = False) -> dict[str, list[HostRow]]:
+    """The rows from `HERE` and from each cluster whose pod has reported. Problems come first, grouped by cluster."""
+    by_origin: dict[str, list[CheckResult]] = {}
+    for check in sorted(checks, key=lambda check: (check.vantage != HERE, check.vantage, check.cluster, place(check))):
+        if check.id != "ledger-works":
+            by_origin.setdefault(check.vantage, []).append(check)
+    rows_by_origin = {}
+    for origin, results in by_origin.items():
+        rows = _list_local_rows(results, is_running) if origin == HERE else _list_pod_rows(results)
+        rows_by_origin[origin] = _sort_rows([*rows, *_list_other_problems(results, rows)])
+    return rows_by_origin
+
+
+def _sort_rows(rows: Sequence[HostRow]) -> list[HostRow]:
+    def rank(state: str) -> int:
+        return {"failed": 0, "warning": 1}.get(state, 2)
+
+    cluster_ranks: dict[str, int] = {}
+    for row in rows:
+        cluster_ranks[row.cluster] = min(rank(row.state), cluster_ranks.get(row.cluster, 2))
+    # names of one organization share their later labels, so they stay together
+    return sorted(rows, key=lambda r: (cluster_ranks[r.cluster], r.cluster, rank(r.state), r.host.split(".")[::-1]))
+
+
+def _list_other_problems(checks: Sequence[CheckResult], rows: Sequence[HostRow]) -> list[HostRow]:
+    shown = {id(check) for row in rows if is_bad(row.state) for check in row.checks}
+    return [
+        HostRow(check.cluster, "", check.status, about(check), checks=(check,))
+        for check in checks
+        if id(check) not in shown and (is_bad(check.status) or (check.id == "cluster-pod" and check.status != "ok"))
+    ]
+
+
+# ---------------------------------------------------------------- from this machine
+
+
+def _list_local_rows(checks: Sequence[CheckResult], is_running: bool) -> list[HostRow]:
+    by_host: dict[tuple[str, str], list[CheckResult]] = {}
+    for check in checks:
+        by_host.setdefault((check.cluster, split_target(check.target.partition(" (")[0])[0]), []).append(check)
+    shared = [check for check in checks if check.status == "failed" and check.category in ("gateway", "dns")]
+    shared = [check for check in shared if check.id not in _DNS]
+    rows = []
+    for (cluster, host), own in by_host.items():
+        if not any(check.id in _NAMING for check in own):
+            continue
+        addresses = tuple(dict.fromkeys(a for check in own for a in check.facts.get("addresses", "").split()))
+        ports = {split_target(check.target)[1] for check in own}
+        links = {f"{address}:{port}" for address in addresses for port in ports}
+        links.update(check.facts["backend"] for check in own if "backend" in check.facts)
+        linked = [
+            check
+            for name in {split_target(link)[0] for link in links} - {host}
+            for check in by_host.get((cluster, name), ())
+            if check.target in links
+        ]
+        if any(check.status == "skipped" for check in own):
+            linked += [c for c in shared if c.cluster == cluster and split_target(c.target)[1] in (None, *ports)]
+        results = tuple(sorted({id(check): check for check in (*own, *linked)}.values(), key=place))
+        rows.append(_build_local_row(cluster, host, addresses, results, is_running))
+    return rows
+
+
+def _build_local_row(
+    cluster: str, host: str, addresses: tuple[str, ...], checks: tuple[CheckResult, ...], is_running: bool
+) -> HostRow:
+    answers = [check for check in checks if check.id == "protocol"]
+    missing = PENDING if is_running and not answers else UNUSED
+
+    def judge_stage(*ids: str) -> str:
+        return find_worst_state((check.status for check in checks if check.id in ids), missing)
+
+    dns, tcp, tls = judge_stage(*_DNS), judge_stage("tcp-connect"), judge_stage("tls-handshake")
+    # that a name is open to strangers is no fault of the way to it, so the problem has a row of its own
+    checks = tuple(check for check in checks if check.category != "exposure")
+    problem = _find_problem(checks)
+    passed = [check for check in checks if check.id in ("tls-handshake", "protocol") and check.status == "ok"]
+    if problem is not None:
+        state, answer = problem.status, _SHORT_ANSWERS.get(problem.code or "", _SUBJECT.sub("", problem.summary))
+    elif passed:
+        state, answer = "ok", _shorten_answer(passed[-1], checks)
+    elif answers:
+        state, answer = "skipped", answers[0].summary.removeprefix("not checked: ")
+    else:
+        state, answer = (PENDING, "") if is_running else ("skipped", "not checked")
+    seconds = sum(passed[-1].phases.values()) or None if passed and state != "failed" else None
+    return HostRow(cluster, host, state, answer, (dns, tcp, tls), addresses, seconds, checks)
+
+
+def _find_problem(checks: Iterable[CheckResult]) -> CheckResult | None:
+    problems = [check for check in checks if is_bad(check.status)]
+    return min(problems, key=lambda check: check.status != "failed", default=None)
+
+
+def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
+    """What a healthy name has answered, in a few words."""
+    facts = answer.facts
+    if answer.id == "tls-handshake":
+        return "certificate is valid"
+    if "block" in facts:
+        # nodes are asked when they have started, so their heights in one deployment cannot be compared
+        is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
+        return f"chain {facts.get('chain-id', '?')}, " + ("new blocks" if is_growing else f"block {facts['block']}")
+    if "consenters" in facts:  # "channel:is leader/active/size" for each channel
+        return "healthy, leader" if ":1/" in facts["consenters"] else "healthy, follower"
+    if heights := re.findall(r":(\d+)", facts.get("last-heights", "")):
+        return f"healthy, height {max(map(int, heights))}"
+    if answer.target.startswith("tcp://"):
+        return f"port {split_target(answer.target)[1]} is open"
+    if answer.target.startswith(("ws://", "wss://")):
+        return "accepts WebSocket"
+    return _SUBJECT.sub("", answer.summary).partition(" as ")[0]
+
+
+# ---------------------------------------------------------------- from a pod
+
+
+def _list_pod_rows(checks: Sequence[CheckResult]) -> list[HostRow]:
+    return [
+        _build_pod_row(path, key.removeprefix(HOST_FACT), words.split())
+        for path in checks
+        if path.id == CELL
+        for key, words in path.facts.items()
+        if key.startswith(HOST_FACT) and len(words.split()) == len(STAGES)
+    ]
+
+
+def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRow:
+    """A pod opens connections and compares certificates. It sends no requests to the nodes of other clusters."""
+    stages = [{"ok": "ok", "-": UNUSED}.get(word, "failed") for word in words]
+    answer = "same certificate as here" if stages[2] else "port is open" if stages[1] else "name resolves"
+    row = HostRow(path.cluster, host, "ok", answer, tuple(stages), checks=(path,))
+    if "failed" not in stages:
+        return row
+    first = stages.index("failed")
+    answer = _SHORT_ANSWERS.get(f"{STAGES[first].lower()}-{words[first]}", words[first])
+    later = ["skipped"] * (len(STAGES) - first - 1)
+    return replace(row, state="failed", answer=answer, stages=(*stages[: first + 1], *later))

@@ -1,0 +1,229 @@
+"""The reachability table as lines. The end of the wizard, the dashboard, `check` and the report all draw it here.
+
+The order is the same everywhere: the answer, the table, then problems in words.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from itertools import groupby, takewhile
+from typing import NamedTuple
+
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.problem import Problem
+from bevel_tui.views.checks import place
+from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, find_worst_state, is_bad
+from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style
+from bevel_tui.views.text_width import Canvas, wrap
+
+RowsByOrigin = Mapping[str, Sequence[HostRow]]
+#: cells of the columns; the name and the answer share the rest
+_SIGN, _STAGE, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 3, 5, 8, 18, 48
+#: the checks that `explain_path` lists
+_LINKS = {
+    "dns-resolves": "DNS",
+    "tcp-connect": "TCP",
+    "tls-handshake": "TLS",
+    "protocol": "Answer",
+    "route-object": "Route",
+    "route-backend": "Pods",
+}
+
+
+class TableLine(NamedTuple):
+    """A line of the table, and its row. The heading of a cluster has none."""
+
+    line: Line
+    row: HostRow | None = None
+
+
+def name_origin(origin: str) -> str:
+    """Where checks ran, in the user's words."""
+    return "this machine" if origin == HERE else origin
+
+
+def judge_origin(rows: Iterable[HostRow]) -> str:
+    """The state of all names from one origin. An exposure does not count, because the name is reachable."""
+    return find_worst_state(row.state for row in rows if row.host or row.checks[0].category != "exposure")
+
+
+def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
+    """Whether the names can be reached: a state and a sentence."""
+    names = {row.key for rows in rows_by_origin.values() for row in rows if row.host}
+    failing = {
+        origin: {row.key for row in rows if row.host and row.state == "failed"}
+        for origin, rows in rows_by_origin.items()
+    }
+    if failed_names := set().union(*failing.values()):
+        origins = _name_origins([origin for origin, keys in failing.items() if keys])
+        return "failed", f"{len(failed_names)} of {plural(len(names), 'name')} cannot be reached from {origins}"
+    others = [row for rows in rows_by_origin.values() for row in rows if row.state == "failed"]
+    answering = {
+        origin: {row.key for row in rows if row.host and row.state in ("ok", "warning")}
+        for origin, rows in rows_by_origin.items()
+    }
+    reached = set().union(*answering.values())
+    if others:
+        start = f"{plural(len(reached), 'name')} can be reached, but " if reached else ""
+        return "failed", f"{start}{plural(len(others), 'check')} failed"
+    if is_running:
+        return "running", f"Checking: {plural(len(reached), 'name')} reached so far"
+    if not reached:
+        return "skipped", "No name can be checked from outside its cluster" if names else "No name was checked"
+    count = f"{len(reached)} of {len(names)} names" if reached != names else f"All {len(names)} names"
+    origins = _name_origins([origin for origin, keys in answering.items() if keys])
+    return "ok", f"{count if len(names) > 1 else 'The name'} can be reached from {origins}"
+
+
+def _name_origins(origins: Sequence[str]) -> str:
+    clusters = [origin for origin in origins if origin != HERE]
+    named = clusters if len(clusters) <= 3 else [f"{len(clusters)} clusters"]
+    return join_words([name_origin(HERE), *named] if HERE in origins else named)
+
+
+def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas, *, is_running: bool = False) -> list[Line]:
+    """`state_answer` with its sign."""
+    state, sentence = state_answer(rows_by_origin, is_running=is_running)
+    sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
+    return wrap(canvas, sign, (sentence, style(state) if state == "failed" else "bold"))
+
+
+def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
+    """The name of an origin after the sign of its state."""
+    state = judge_origin(rows)
+    state = "running" if state == PENDING else state
+    return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}", style(state))
+
+
+def draw_table(rows: Sequence[HostRow], canvas: Canvas, *, folds: bool = False) -> list[TableLine]:
+    """The line of column titles, then each cluster's heading and rows.
+
+    `folds`: if more than two rows of a cluster are alike, they share one line.
+    """
+    domains = {cluster: _find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
+    labelled = [(row.host.removesuffix(f".{domains[row.cluster]}"), row) for row in rows]
+    labelled = _fold_alike(labelled) if folds else labelled
+    room = canvas.width - _SIGN - len(STAGES) * _STAGE - _TIME - 2
+    name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
+    answer_width = max(1, min(room - name_width, _MOST_ANSWER))
+    stage_titles = "".join(f"{title:<{_STAGE}}" for title in STAGES)
+    titles = f"{'':<{_SIGN}}{'Name':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{'Time':>{_TIME}}"
+    table = [TableLine(canvas.fit((titles, "dim")))]
+    for cluster, group in groupby(labelled, lambda pair: pair[1].cluster):
+        addresses = dict.fromkeys(address for row in rows if row.cluster == cluster for address in row.addresses)
+        domain = f"  *.{domains[cluster]}" if domains[cluster] else ""
+        target = canvas.arrow + " ".join(addresses) if addresses and domain else ""
+        table.append(TableLine(canvas.fit(" ", (cluster, "bold"), (domain + target, "dim"))))
+        table += [TableLine(_draw_row(label, row, name_width, answer_width, canvas), row) for label, row in group]
+    return table
+
+
+def _find_domain(cluster: str, rows: Sequence[HostRow]) -> str:
+    """The labels that all names of a cluster end with. They appear once, in its heading."""
+    parents = [row.host.split(".")[:0:-1] for row in rows if row.host and not row.host[-1].isdigit()]
+    shared = takewhile(lambda level: len(set(level)) == 1, zip(*parents, strict=False))
+    labels = [level[0] for level in shared][::-1]
+    if cluster in labels[:-1]:  # otherwise the only organization of a cluster would count as a part of its domain
+        labels = labels[labels.index(cluster) :]
+    return ".".join(labels) if len(labels) > 1 else ""
+
+
+def _fold_alike(labelled: Sequence[tuple[str, HostRow]]) -> list[tuple[str, HostRow]]:
+    groups: dict[object, list[tuple[str, HostRow]]] = {}
+    for label, row in labelled:
+        likeness = (row.cluster, row.state, *((row.stages, row.answer) if is_bad(row.state) else ()))
+        groups.setdefault(likeness if row.host else row.key, []).append((label, row))
+    folded = []
+    for group in groups.values():
+        label, first = group[0]
+        if len(group) <= 2:
+            folded += group
+            continue
+        rows = [row for _, row in group]
+        stages = tuple(find_worst_state(column, "") for column in zip(*(row.stages for row in rows), strict=True))
+        slowest = max((row.seconds for row in rows if row.seconds), default=None)
+        answer = "all answer" if first.state == "ok" else first.answer
+        folded.append(
+            (f"{label} and {len(rows) - 1} more", replace(first, stages=stages, seconds=slowest, answer=answer))
+        )
+    return folded
+
+
+def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canvas: Canvas) -> Line:
+    emphasis = style(row.state) if row.state != "ok" else ""
+    sign = (f" {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
+    if not row.host:
+        return canvas.fit(sign, (row.answer, emphasis))
+    cells = [(f" {_sign_stage(state, canvas):<{_STAGE - 1}}", style(state) or "dim") for state in row.stages]
+    time = "" if row.seconds is None else _format_time(row.seconds)
+    return canvas.fit(
+        sign,
+        (canvas.column(label, name_width) + "  ", emphasis if is_bad(row.state) else ""),
+        *cells,
+        (canvas.column(row.answer, answer_width), emphasis),
+        (f"{time:>{_TIME}}", "dim"),
+    )
+
+
+def _sign_stage(state: str, canvas: Canvas) -> str:
+    if state == PENDING:
+        return glyph("waiting", unicode=canvas.unicode)
+    return glyph("planned" if state == "skipped" else state, unicode=canvas.unicode) if state else "-"
+
+
+def _format_time(seconds: float) -> str:
+    return f"{seconds:.1f} s" if seconds >= 1 else f"{max(1, round(seconds * 1000))} ms"
+
+
+def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
+    """The selected row in words."""
+    check = row.problem or (None if row.host else row.checks[0])
+    if check is not None:
+        problem = replace(from_check(check), places=(), command="")
+        return draw_problem(
+            problem if is_bad(check.status) else replace(problem, severity="info"), canvas, evidence=False
+        )
+    sign = (f"{glyph(row.state, unicode=canvas.unicode)} ", style(row.state))
+    if origin != HERE:
+        done = ["resolves this name", "connects to the gateway", "gets the same certificate as this machine"]
+        steps = [words for words, state in zip(done, row.stages, strict=True) if state == "ok"]
+        return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, f"  A pod in {origin} {join_words(steps)}.")]
+    answers = [check for check in row.checks if check.id == "protocol"]
+    told = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
+    sentences = [f"The name resolves to {' '.join(row.addresses)}"] if row.addresses else []
+    sentences += sorted(told, key=lambda summary: summary not in (check.summary for check in answers))
+    address = answers[0].target if answers else row.host
+    text = " ".join(f"{sentence[:1].upper()}{sentence[1:]}." for sentence in sentences)
+    return [*wrap(canvas, sign, (address, "bold")), *wrap(canvas, "  ", text)]
+
+
+def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
+    """The selected row at length: its problem with the evidence, then each link on the way to the name."""
+    problem = row.problem
+    if problem is None and (origin != HERE or not row.host):
+        return explain_row(row, origin, canvas)
+    lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
+    if problem is not None:
+        lines += [*draw_problem(replace(from_check(problem), places=()), canvas), ()]
+    for check in row.checks if origin == HERE and row.host else ():
+        label = _LINKS.get(check.id, "Ledger" if check.category == "ledger" else "")
+        if label and check is not problem:
+            sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
+            summary = "not checked" if check.status == "skipped" else check.summary.replace(row.host, "the name")
+            lines += wrap(canvas, sign, (f"{label:<8}", "dim"), summary, hang=10)
+    return lines
+
+
+def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
+    """The problems of checks, the nearest to the cause first. Checks with the same code and remedy are one problem."""
+    groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
+    for check in sorted(checks, key=lambda check: (check.status != "failed", place(check)[:2], check.cluster)):
+        if is_bad(check.status) and check.id != "ledger-works":
+            groups.setdefault((check.status, check.code or check.id, check.remedy), []).append(check)
+    problems = []
+    for first, *others in groups.values():
+        details = (f"and {len(others)} more, such as {others[0].target}",) if others else ()
+        problems.append(replace(from_check(first), details=details))
+    return problems

@@ -1,0 +1,92 @@
+"""The steps of a run in the user's words: gateways, DNS, CAs, peers, channels.
+
+A topic comes from a step's kind, from the role of its node, or from a word in the name of its chart. Other steps, such
+as namespaces and copies of certificates, only prepare something. They take the topic that they prepare.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from bevel_tui.views.drawing import name_role
+from bevel_tui.views.run_parts import StepView
+from bevel_tui.views.state import RunView
+
+CLUSTER, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Gateway", "DNS", "Setup", "Checks"
+_BY_KIND = {"cluster": CLUSTER, "address": GATEWAY, "dns": DNS, "check": CHECKS}
+_BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
+_FIRST = (CLUSTER, GATEWAY, DNS)
+
+
+class Topic(NamedTuple):
+    """The topic of a step. Only steps that `is_counted` appear in its count."""
+
+    title: str
+    is_counted: bool = True
+
+
+def assign_topics(view: RunView) -> dict[str, Topic]:
+    """The topic of each step, by its id."""
+    with_gateway = {step.cluster for step in view.steps.values() if step.kind == "address"}
+    topics = {
+        step.id: Topic(title)
+        for step in view.steps.values()
+        if (title := _find_title(step, has_gateway=step.cluster in with_gateway))
+    }
+    waiting = deque(name for name, topic in topics.items() if topic.title != CHECKS)
+    while waiting:
+        step = view.steps[waiting.popleft()]
+        for need in step.needs:
+            if need in view.steps and need not in topics and view.steps[need].cluster == step.cluster:
+                topics[need] = Topic(topics[step.id].title, is_counted=False)
+                waiting.append(need)
+    for step in view.steps.values():
+        if step.id not in topics:  # such as a copy for another cluster: it belongs to what it copies
+            needs = [need for need in step.needs if need in topics and view.steps[need].cluster == step.cluster]
+            topics[step.id] = Topic(topics[needs[-1]].title, is_counted=False) if needs else Topic(SETUP)
+    return topics
+
+
+def _find_title(step: StepView, *, has_gateway: bool) -> str:
+    if step.kind in _BY_KIND:
+        return _BY_KIND[step.kind]
+    if step.is_node:
+        role = name_role(step.label, step.organization or "")
+        role = role[:1].upper() + role[1:]
+        return role if role.endswith("s") else f"{role[:-1]}ies" if role.endswith("ry") else f"{role}s"
+    if step.organization is None:
+        return GATEWAY if has_gateway and step.kind != "handoff" else ""
+    words = (step.chart or "").split("-")
+    return next((title for word, title in _BY_CHART_WORD.items() if word in words), "")
+
+
+def order_titles(view: RunView, topics: Mapping[str, Topic]) -> tuple[str, ...]:
+    """The titles in the order in which the plan begins them."""
+    titles = dict.fromkeys(topics[name].title for name in view.steps if topics[name].is_counted)
+    return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 3 + (title == CHECKS)))
+
+
+def name_step(step: StepView) -> str:
+    """The name of a release, or what another step does."""
+    if step.kind == "handoff":
+        material, _, way = step.id.removeprefix("handoff/").partition("/")
+        target = way.rpartition("->")[2].partition("/")[0]
+        return f"copy {material} to {target}" if "->" in way else f"copy {step.id.removeprefix('handoff/')}"
+    if step.kind == "check":
+        return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from here"
+    if step.kind == "keys":
+        return step.id.rpartition("/")[2]
+    return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, step.label)
+
+
+def name_place(step: StepView) -> str:
+    """A step with its owner, such as ``peer0 of carrier`` or ``haproxy in east``."""
+    if step.kind == "cluster":
+        return f"cluster {step.cluster}"
+    if step.kind == "handoff" or (step.organization is not None and step.organization in step.label.split("-")):
+        return name_step(step)
+    if step.organization is None:
+        return f"{name_step(step)} in {step.cluster}"
+    return f"{name_step(step)} of {step.organization}"
