@@ -96,12 +96,12 @@ def test_every_code_has_both_kinds_of_fixture() -> None:
 
 
 def test_every_fault_of_the_sandbox_is_recorded() -> None:
-    """`python -m tests.diagnosis.record` does so; faults of names and partitions need a whole deployment."""
+    """`python -m tests.diagnosis.record` does so; faults of names, hangs and partitions need a whole deployment."""
     recorded = {
         path.stem.partition("sandbox-")[2]: path.parent.name.upper() for path in FILES if "sandbox-" in path.stem
     }
-    faults = [f for f in FAULTS if f.trouble is None or f.trouble.at not in {"type", "announce"}]
-    assert recorded == {f.name: f.code for f in faults if f.name != "partition"}
+    faults = [f for f in FAULTS if f.trouble is None or f.trouble.at not in {"type", "announce", "answer"}]
+    assert recorded == {f.name: f.code for f in faults if f.code != "NET-PARTITION"}
 
 
 def test_a_recording_is_comparable_and_stays_what_it_is() -> None:

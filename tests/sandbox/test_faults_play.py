@@ -51,9 +51,9 @@ LASTING = {
     "SVC-SELECTOR": 60.0,
     "WL-CREATE": 30.0,
 }
-#: of names: they need a deployment, and have a test of their own
-LATER = {"record-missing", "record-wrong", "external-dns-missing"}
-PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in {*SCRIPTS, "partition"}]
+#: they need a deployment, and have tests of their own
+LATER = {"record-missing", "record-wrong", "external-dns-missing", "partition", "one-way", "hung", "hung-couchdb"}
+PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in SCRIPTS]
 CLUSTERS = [f for f in FAULTS if f.script in SCRIPTS]
 #: a sandbox each: those that last are waited for together, and the fewer namespaces, the quicker each look
 _QUICK = [f for f in PLACED if f.code not in LASTING]
@@ -73,7 +73,7 @@ def test_each_fault_has_a_code_in_the_catalogue() -> None:
     assert {fault.code for fault in FAULTS} <= set(BY_CODE)
     assert len({fault.name for fault in FAULTS}) == len(FAULTS)
     assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in PLACED)
-    assert {fault.script for fault in FAULTS if fault.script} == {*SPACES, *SCRIPTS, "partition"}
+    assert {fault.script for fault in FAULTS if fault.script} == {*SPACES, *SCRIPTS, "partition", "one_way"}
 
 
 def objects(space: str) -> list[dict[str, Any]]:

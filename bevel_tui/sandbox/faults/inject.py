@@ -42,10 +42,11 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
             world.troubles.heal(text)
 
         return heal
-    if fault.script == "partition" and fnmatch.filter(world.sites, target):
+    if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
-        await set_firewall(clients, target, is_cut=True)
-        return partial(set_firewall, clients, target, is_cut=False)
+        switch = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
+        await switch(is_cut=True)
+        return partial(switch, is_cut=False)
     healers = []
     cluster, slash, object_pattern = target.partition("/")
     for name, site in world.sites.items():

@@ -13,16 +13,19 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 
 
-async def set_firewall(clients: Mapping[str, KubeClient], pattern: str, *, is_cut: bool) -> None:
+async def set_firewall(
+    clients: Mapping[str, KubeClient], pattern: str, *, is_cut: bool, is_one_way: bool = False
+) -> None:
     """Drop, or pass again, all packets between the clusters that match a shell pattern and every other cluster.
 
+    With `is_one_way`, only the connections that the matching clusters open are affected.
     `clients` are by context, in the sandbox's order, which gives each cluster the number in its addresses.
     """
     for name, client in clients.items():
         rules = [
             f"127.10[12].{number}.*:* timeout"  # load balancers and nodes
             for number, other in enumerate(clients, start=1)
-            if other != name and fnmatch.filter((name, other), pattern)
+            if other != name and fnmatch.filter((name,) if is_one_way else (name, other), pattern)
         ]
         config_map = await client.get(ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)) or {}
         lines = [line for line in (config_map.get("data") or {}).get("paths", "").splitlines() if line not in rules]

@@ -35,12 +35,14 @@ from bevel_tui.sandbox.gateway.protocol_answers import (
 from bevel_tui.sandbox.gateway.routes import Door, Target
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.server_certificates import server_context
-from bevel_tui.sandbox.workloads.connections import Accepts
+from bevel_tui.sandbox.workloads.connections import Accepts, is_hung
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind, of_pod
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 _KEPT = 256
+#: seconds for which a gateway waits for an answer, whatever the speed of the sandbox [HAProxy Ingress: timeout-server]
+_BACKEND_TIMEOUT = 50.0
 
 
 class Contexts:
@@ -251,6 +253,9 @@ class Gateways:
                 status=503,
                 text="upstream connect error or disconnect/reset before headers. reset reason: connection termination",
             )
+        if is_hung(self.world, component):
+            await asyncio.sleep(_BACKEND_TIMEOUT)
+            return web.Response(status=504, text="upstream request timeout")
         return await http_answer(self.world, component, request, target.timeout)
 
     def _server_context(self, pair: tuple[bytes, bytes] | None, door: Door) -> ssl.SSLContext:
@@ -262,6 +267,9 @@ class Gateways:
 
     async def _serve_component(self, connection: socket.socket, component: Component) -> None:
         """Pass a whole connection to a component (passthrough, raw TCP)."""
+        if is_hung(self.world, component):
+            await asyncio.get_running_loop().connect_accepted_socket(Silent, connection)
+            return
         context = None
         if component.serves.tls is not None:
             if component.certificate is None or component.key is None:

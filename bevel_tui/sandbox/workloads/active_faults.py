@@ -12,11 +12,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Literal
 
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Object, find_owner, get_metadata, get_name, get_namespace
 
 At = Literal[
-    "pull", "configure", "run", "serve", "mount", "sandbox", "schedule", "provision", "balance", "type", "announce"
-]
+    "pull", "configure", "run", "serve", "answer", "mount", "sandbox", "schedule", "provision", "balance", "type", "announce"
+]  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,6 +30,9 @@ class Trouble:
     - `address` is the wrong address in DNS records (empty: no record).
     - `fills`: the trouble ends when the pod's volume has grown.
 
+    With "answer", the programs at `ports` (empty: all) accept connections and never answer, as after SIGSTOP. The pod
+    stays ready, because probes are not simulated. Its successor works.
+
     With "serve", a server logs `lines` repeatedly while it runs (``{count}`` grows). The trouble that is active at
     its start stays until the server restarts.
     """
@@ -42,6 +45,7 @@ class Trouble:
     part: Literal["init", "main"] = "main"
     address: str = ""
     fills: bool = False
+    ports: tuple[int, ...] = ()
 
     def words(self, obj: Object, image: str = "") -> str:
         """The message for an object, with replaced placeholders."""
@@ -57,6 +61,8 @@ class Troubles:
     active: dict[str, tuple[Trouble, str]] = field(default_factory=dict)
     #: the sizes of a pod's volumes when it first found them full, by namespace and pod
     full: dict[tuple[str, str], list[str]] = field(default_factory=dict)
+    #: the uid of the pod that hangs, by fault, cluster, namespace and owner
+    hung_pods: dict[tuple[str, str, str, str], str] = field(default_factory=dict)
     #: called after every change
     listeners: list[Callable[[], None]] = field(default_factory=list)
 
@@ -68,6 +74,7 @@ class Troubles:
     def heal(self, key: str) -> None:
         """Remove a trouble."""
         self.active.pop(key, None)
+        self.hung_pods = {place: uid for place, uid in self.hung_pods.items() if place[0] != key}
         self._notify_listeners()
 
     def _notify_listeners(self) -> None:
@@ -86,6 +93,16 @@ class Troubles:
             ):
                 return trouble
         return None
+
+    def is_hung(self, cluster: str, pod: Object, port: int) -> bool:
+        """Whether the program at a pod's port hangs."""
+        for key, (trouble, target) in self.active.items():
+            if trouble.at == "answer" and port in (trouble.ports or (port,)) and target_matches(target, cluster, pod):
+                _, owner = find_owner(pod) or ("", get_name(pod))
+                uid = str(get_metadata(pod).get("uid"))
+                if self.hung_pods.setdefault((key, cluster, get_namespace(pod) or "", owner), uid) == uid:
+                    return True
+        return False
 
     def typing(self, domain: str) -> Trouble | None:
         """The trouble that affects the DNS records of a domain."""

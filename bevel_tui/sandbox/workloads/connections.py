@@ -30,7 +30,8 @@ def reached(world: World, site: Site, namespace: str, host: str, port: int) -> C
     """
     with suppress(Unreachable):
         local = in_cluster(world, site, host, port, namespace)
-        return local or _through_gateway(world, site, host, port, world.tcp_route)
+        component = local or _through_gateway(world, site, host, port, world.tcp_route)
+        return None if component is None or is_hung(world, component) else component
     return None
 
 
@@ -50,10 +51,19 @@ def reached_by_http(world: World, site: Site, namespace: str, url: str, accepts:
     return None
 
 
+def is_hung(world: World, component: Component) -> bool:
+    """Whether a component accepts connections without answering."""
+    return world.troubles.is_hung(component.site.name, component.pod, component.serves.port)
+
+
+def can_connect(source: Site, target: Site) -> bool:
+    """Whether the pods of one cluster can open connections to the gateway of another."""
+    return source is target or not InsideFaults(source).path(f"127.101.{target.number}.1:443")
+
+
 def are_separated(first: Site, second: Site) -> bool:
     """Whether neither cluster reaches the other's gateway. Nodes use a connection in both directions, whoever opened it."""
-    pairs = ((first, second), (second, first))
-    return first is not second and all(InsideFaults(one).path(f"127.101.{other.number}.1:443") for one, other in pairs)
+    return not can_connect(first, second) and not can_connect(second, first)
 
 
 def _through_gateway(

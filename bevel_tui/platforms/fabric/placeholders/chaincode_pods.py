@@ -35,7 +35,7 @@ CHAINCODE: dict[str, ChartBehaviour] = {
     "fabric-external-chaincode": describe_pods(
         VERSION,
         # the container's name consists of the chaincode's name and version
-        server_container(r"cc-(?P<chaincode>.+)", r".+", 0.5, ServedPort(9999, "tcp"), kind="Deployment"),
+        server_container(r"cc-(?P<chaincode>.+)", r".+", 0.5, ServedPort(9999, "grpc"), kind="Deployment"),
     ),
     "fabric-operations-console": describe_pods(
         VERSION,

@@ -7,12 +7,12 @@ from typing import NamedTuple
 
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, digest
 from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.workloads.connections import reached
+from bevel_tui.sandbox.workloads.connections import is_hung, reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
-PEER_PORT, ORDERER_PORT = 7051, 7050
+PEER_PORT, ORDERER_PORT, COUCHDB_PORT = 7051, 7050, 5984
 
 
 class RunningNode(NamedTuple):
@@ -36,7 +36,7 @@ def running_nodes(world: World, port: int) -> dict[str, RunningNode]:
 def _nodes_at_port(world: World, site: Site, port: int) -> Iterator[tuple[str, RunningNode]]:
     for pod in site.view.all("Pod"):
         component = of_pod(world, site, pod, port) if is_ready(pod) else None
-        if component is not None and component.certificate:
+        if component is not None and component.certificate and not is_hung(world, component):
             yield digest(component.certificate), RunningNode(site, pod)
 
 

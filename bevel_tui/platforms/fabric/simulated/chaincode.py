@@ -24,6 +24,7 @@ from bevel_tui.platforms.fabric.simulated.blocks import PEER_PORT, RunningNode, 
 from bevel_tui.platforms.fabric.simulated.channels import peer_certificate
 from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Ledgers, Package, digest
 from bevel_tui.platforms.fabric.simulated.written_blocks import identify_node, write_call, write_definition
+from bevel_tui.sandbox.workloads.connections import is_hung
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import World
@@ -373,6 +374,8 @@ def _find_server_problem(world: World, package: Package) -> str:
             component = in_cluster(world, site, host, int(port))
         except Unreachable as error:
             return f"error creating grpc connection to {package.address}: {error}"
+        if component is not None and is_hung(world, component):
+            return "timeout expired while executing transaction"
         variables = component.pod["spec"]["containers"][0].get("env") or () if component else ()
         package_id = next((e.get("value") for e in variables if e["name"] == "CHAINCODE_ID"), None)
         if package_id != package.id:

@@ -23,7 +23,7 @@ from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Le
 from bevel_tui.platforms.fabric.simulated.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.workloads.connections import are_separated
+from bevel_tui.sandbox.workloads.connections import can_connect
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the peers' own chaincodes, which a majority endorses
@@ -91,7 +91,9 @@ def _find_peers(world: World, call: _Call, component: Component) -> tuple[dict[s
     peers: dict[str, str] = {}
     refusals = []
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
-        if peer not in call.channel.peers or are_separated(component.site, node.site):
+        if peer not in call.channel.peers or not can_connect(component.site, node.site):
+            continue
+        if world.troubles.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT):
             continue
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
         if call.chaincode not in _SYSTEM and (
@@ -166,7 +168,7 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
     call = _read_call(world, component, envelope, read_bytes(action, 1))
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     leader = blocks.find_leader(world, call.channel, orderers)
-    if leader is None or are_separated(component.site, orderers[leader].site):
+    if leader is None or not can_connect(component.site, orderers[leader].site):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
     endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
     creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
