@@ -17,7 +17,8 @@ from pydantic import BaseModel, Field
 
 from bevel_tui import api
 from bevel_tui.api.evidence import open_reader, read_secret_values
-from bevel_tui.diagnosis.rules.verdict import WORKS, list_ledger_lines
+from bevel_tui.diagnosis.health.judge import WORKS
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.masking.object_masking import mask_object
 from bevel_tui.records.masking.redaction import Redaction

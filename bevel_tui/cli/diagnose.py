@@ -128,8 +128,8 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
 
 
 def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color: str, *, checked: bool) -> int:
-    from bevel_tui.diagnosis.rules.not_yet_created import is_stopped, may_be_deployed
-    from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
+    from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+    from bevel_tui.diagnosis.relations.network_presence import is_stopped, may_be_deployed
     from bevel_tui.output import diagnosis as findings
     from bevel_tui.output.choose_renderer import results
 

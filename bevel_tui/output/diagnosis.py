@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
-from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
+from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.problem import Problem
 from bevel_tui.views.finding_subject import name_subject
+from bevel_tui.views.problems import from_finding, merge_equal
+from bevel_tui.views.state_labels import few
 
 _STYLE = {"error": "bold red", "warning": "yellow", "info": "dim"}
 _GLYPH = {"error": "✗", "warning": "!", "info": "·"}
@@ -35,29 +39,26 @@ def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Se
     return json.dumps(document, indent=1, ensure_ascii=False)
 
 
-#: effects of a remedy's command, if it does more than read
-_DOES = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
-
-
 def text(
     paper: Paper, diagnosis: Diagnosis, *, looked_at: str, is_deployed: bool = True, ledgers: Sequence[CheckResult] = ()
 ) -> None:
-    """Print each root cause with remedy and evidence, a line for each consequence, and the verdicts that are not yes."""
-    doubtful = [line for line in ledgers if is_deployed and line.facts.get("answer") != "yes"]
+    """Print each root cause with remedy and evidence, a line for each consequence, and the Ledger line of each network."""
     if not diagnosis.findings:
-        headline = ("No problem found.", "" if doubtful else "green") if is_deployed else "Nothing is deployed."
+        is_certain = all(line.facts.get("answer") == "yes" for line in ledgers)
+        headline = ("No problem found.", "green" if is_certain else "") if is_deployed else "Nothing is deployed."
         paper.line(headline, f" {looked_at}")
-        for line in doubtful:
-            ledger_line(paper, [line])
-        return
-    for number, root in enumerate(diagnosis.roots, start=1):
-        _print_cause(paper, number, root)
-        _print_consequences(paper, diagnosis, root, 1)
+    groups = _group_equal(diagnosis.roots)
+    for number, (problem, roots) in enumerate(groups, start=1):
+        _print_cause(paper, number, problem)
+        for root in roots:
+            _print_consequences(paper, diagnosis, root, 1)
         paper.line("")
-    for line in doubtful:
+    for line in ledgers if is_deployed else ():
         ledger_line(paper, [line])
-    errors = sum(1 for finding in diagnosis.roots if finding.severity == "error")
-    warnings = len(diagnosis.roots) - errors
+    if not diagnosis.findings:
+        return
+    errors = sum(problem.severity == "error" for problem, _ in groups)
+    warnings = len(groups) - errors
     folded = len(diagnosis.findings) - len(diagnosis.roots)
     paper.line(
         f"{errors} {_plural_word('root problem', errors)}, {warnings} {_plural_word('warning', warnings)}, "
@@ -69,24 +70,23 @@ def _plural_word(word: str, count: int) -> str:
     return word if count == 1 else f"{word}s"
 
 
-def _print_cause(paper: Paper, number: int, finding: Finding) -> None:
-    glyph = _GLYPH[finding.severity] if paper.unicode else "x"
-    paper.line(
-        f"{number}. ",
-        (f"{glyph} {finding.severity}", _STYLE[finding.severity]),
-        " ",
-        (finding.code, "bold"),
-        f"  {place(finding)}",
+def _print_cause(paper: Paper, number: int, problem: Problem) -> None:
+    glyph = _GLYPH[problem.severity] if paper.unicode else "x"
+    sign = (f"{glyph} {problem.severity}", _STYLE[problem.severity])
+    paper.line(f"{number}. ", sign, " ", (problem.code, "bold"), f"  {few(problem.places, 3)}")
+    paper.problem(
+        replace(problem, places=problem.places if len(problem.places) > 3 else ()), heading=("  ", ""), indent=1
     )
-    for sentence in split_cause(finding):
-        paper.line(f"   {sentence}")
-    does = _DOES.get(finding.effect or "reads", "")
-    paper.line(f"   remedy{does}: {finding.remedy}")
-    if finding.command:
-        paper.line((f"     $ {finding.command}", "cyan"))
-    for line in list_new_evidence(finding):
-        paper.line((f"   | {line}", "dim"))
-    paper.line((f"   more: bevel-tui help {finding.code}", "dim"))
+    paper.line((f"   more: bevel-tui help {problem.code}", "dim"))
+
+
+def _group_equal(roots: Sequence[Finding]) -> list[tuple[Problem, list[Finding]]]:
+    """Each problem with the root causes that are its places."""
+    problems = [from_finding(root) for root in roots]
+    return [
+        (merged, [root for root, one in zip(roots, problems, strict=True) if len(merge_equal([merged, one])) == 1])
+        for merged in merge_equal(problems)
+    ]
 
 
 def _print_consequences(paper: Paper, diagnosis: Diagnosis, finding: Finding, depth: int) -> None:

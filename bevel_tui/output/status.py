@@ -5,8 +5,8 @@ from __future__ import annotations
 import dataclasses
 import json
 
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.node_losses import list_node_losses
-from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
 from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.findings import Diagnosis

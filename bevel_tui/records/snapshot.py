@@ -2,7 +2,7 @@
 
 A `ClusterSnapshot` holds the objects of one cluster as JSON from the API server, without unused fields and without
 the values of Secrets and ConfigMaps. A `Snapshot` holds all clusters, their networks and plans, the results of
-checks, and figures from ledger nodes. Snapshots from watches, files and tests give the same findings.
+checks, and the answers and figures of ledger nodes. Snapshots from watches, files and tests give the same findings.
 """
 
 from __future__ import annotations
@@ -248,6 +248,10 @@ class NetworkFacts:
     endpoints: tuple[PlannedEndpoint, ...] = ()
     other_contexts: tuple[str, ...] = ()
 
+    def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
+        """The endpoints of one node."""
+        return [one for one in self.endpoints if (one.organization, one.release) == (organization, release)]
+
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
@@ -279,6 +283,27 @@ class LedgerFigures:
     block_age: float | None = None
 
 
+#: ``silent``: its port took a request and gave no answer. ``unasked``: the request did not reach it
+ProgramState = Literal["answers", "silent", "unasked"]
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class ProgramAnswer:
+    """Whether a program in the pod of a ledger node has answered. `detail` says why not, for example which right is missing.
+
+    `start` identifies the start of the pod's containers, so that an answer does not outlive a restart.
+    """
+
+    network: str
+    organization: str
+    node: str
+    program: str
+    state: ProgramState
+    detail: str = ""
+    start: str = ""
+
+
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class Snapshot:
@@ -289,6 +314,7 @@ class Snapshot:
     networks: tuple[NetworkFacts, ...] = ()
     checks: tuple[CheckResult, ...] = ()
     ledgers: tuple[LedgerFigures, ...] = ()
+    answers: tuple[ProgramAnswer, ...] = ()
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     def cluster(self, name: str) -> ClusterSnapshot | None:

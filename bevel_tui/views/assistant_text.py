@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
-from bevel_tui.diagnosis.rules.verdict import judge_ledger
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.masking.object_masking import mask_embedded
@@ -64,7 +64,7 @@ def describe_findings(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[str]
     for network in snapshot.networks:
         organizations = ", ".join(f"{name} in {cluster}" for name, cluster in network.organizations.items())
         yield f"network {network.name} ({network.platform}): {organizations}"
-        yield f"ledger of {network.name}: {judge_ledger(snapshot, network).sentence}"
+        yield f"ledger of {network.name}: {judge_health(snapshot, network).sentence}"
     for cluster in snapshot.clusters:
         unread = f"; not read: {', '.join(cluster.unreadable)}" if cluster.unreadable else ""
         yield f"cluster {cluster.cluster}: {cluster.access.state}, Kubernetes {cluster.access.version or 'unknown'}{unread}"

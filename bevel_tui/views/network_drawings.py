@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from bevel_tui.diagnosis.rules.verdict import judge_links
+from bevel_tui.diagnosis.health.judge import judge_links
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import get_status
 from bevel_tui.views.checks import find_links

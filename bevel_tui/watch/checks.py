@@ -16,11 +16,14 @@ from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.node_metrics import read_node_metrics
+from bevel_tui.clusters.node_answers import NodeAnswers, ask_nodes
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.dns.addresses import locate_endpoints
 from bevel_tui.deploy.probe.reachability import LiveReach
 from bevel_tui.deploy.run.check_barriers import CheckRounds
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.partitions import count_missing_blocks
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
@@ -36,8 +39,8 @@ if TYPE_CHECKING:
     from bevel_tui.watch.watch_one_cluster import Feed
 
 
-#: seconds between two readings of the nodes' metrics. A round of checks is too slow to show a partition within a minute
-_METRICS = 10.0
+#: seconds between two questions to the nodes. A round of checks is too slow to show a partition within a minute
+_ASK_AGAIN = 10.0
 #: format of evidence from a probe without separate facts (`platforms.ethereum.probes`)
 _BLOCK = re.compile(r"eth_blockNumber (\d+)")
 _PEERS = re.compile(r"net_peerCount (\d+)")
@@ -93,7 +96,7 @@ class Watched(Protocol):
 
     checks: Answers
     ledgers: dict[str, tuple[LedgerFigures, ...]]
-    metrics: dict[str, tuple[LedgerFigures, ...]]
+    nodes: dict[str, NodeAnswers]
 
     @property
     def kubeconfig(self) -> str | None:
@@ -133,29 +136,60 @@ async def probe_for_ever(watching: Watched, every: float) -> None:
         await asyncio.sleep(every)
 
 
-async def read_metrics_for_ever(watching: Watched) -> None:
-    """Read the metrics of all nodes every few seconds."""
+async def ask_nodes_for_ever(watching: Watched) -> None:
+    """Ask all nodes every few seconds."""
     await watching.settled(5.0)
-    refused: set[tuple[str, str]] = set()
     while True:
-        await read_metrics(watching, refused)
-        await asyncio.sleep(_METRICS)
+        await asyncio.gather(*(ask_nodes_once(watching, network.name) for network in watching.now().networks))
+        await asyncio.sleep(_ASK_AGAIN)
 
 
-async def read_metrics(watching: Watched, refused: set[tuple[str, str]]) -> None:
-    """Read the metrics of all nodes once. For `refused`, see `read_node_metrics`."""
+async def ask_nodes_once(watching: Watched, network: str) -> Health:
+    """Ask the nodes of a network, and return its health with their answers."""
     snapshot = watching.now()
-    for network in snapshot.networks:
-        feeds = (watching.cluster_of(network.name, cluster) for cluster in watching.names(network.name))
-        clients = {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
-        watching.metrics[network.name] = await read_node_metrics(snapshot, network, clients, refused)
+    feeds = (watching.cluster_of(network, cluster) for cluster in watching.names(network))
+    clients = {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
+    facts = next(facts for facts in snapshot.networks if facts.name == network)
+    answers, figures = watching.nodes[network] = await ask_nodes(snapshot, facts, clients)
     watching.touch()
+    return judge_health(replace(snapshot, checks=(), answers=answers, ledgers=figures), facts)
 
 
-async def probe_once(watching: Watched, network: Network) -> None:
+async def examine_once(watching: Watched, network: Network) -> None:
+    """Ask the nodes and run the checks, without waiting for what the nodes have already told.
+
+    A program that hangs lets both wait for the same timeout.
+    """
+    asking = asyncio.ensure_future(ask_nodes_once(watching, network.name))
+    checking = None
+    try:
+        await asyncio.wait([asking], timeout=1.0)
+        is_quick = asking.done() and _has_current_nodes(asking.result())
+        checking = asyncio.ensure_future(probe_once(watching, network, is_quick=is_quick))
+        limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
+        # without a quorum no block will come, and the checks would wait for one
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout_at(limit if (await asking).culprits else None):
+                await checking
+    finally:
+        for task in filter(None, (asking, checking)):
+            task.cancel()
+            await asyncio.gather(task, return_exceptions=True)
+
+
+def _has_current_nodes(health: Health) -> bool:
+    """Whether every node has told its own state, and none is alone or lacks blocks."""
+    for state in health.nodes:
+        is_alone = any(figures.peers == 0 and not figures.channel for figures in state.figures)
+        if not (state.is_working and state.answers) or is_alone or count_missing_blocks(state, health.nodes) > 1:
+            return False
+    return health.answer == "yes" and not health.reason
+
+
+async def probe_once(watching: Watched, network: Network, *, is_quick: bool = False) -> None:
     """Run all checks of a network's managed clusters once, and then the summary that shows whether the ledger works.
 
-    Clusters that do not respond are left out.
+    Clusters that do not respond are left out. `is_quick` omits the waits for new blocks, which the nodes' own answers replace.
     """
     try:
         plan = build(network, read_past(network, watching.founding(network.name)))
@@ -172,16 +206,21 @@ async def probe_once(watching: Watched, network: Network) -> None:
             return
         results: dict[tuple[str, str], CheckResult] = {}
         began = watching.checks.begin()
-        with contextlib.suppress(ApiError, BevelError):
+        try:
             located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
             access = await _open_access(feed, step.cluster)
-            async for result in reach.check(access, located_step, gateways.get(step.cluster), 0.0, settled=True):
+            async for result in reach.check(
+                access, located_step, gateways.get(step.cluster), 0.0, settled=not is_quick
+            ):
                 results[result.id, result.target] = result
                 rounds.answered(result)
             rounds.endpoints[step.cluster] = located_step.endpoints
+        except (ApiError, BevelError):
+            pass  # the diagnosis reports clusters that cannot be used
+        finally:  # a round that is cut short keeps its results
+            answers = tuple(results.values())
+            watching.checks.put(network.name, step.cluster, began, _rename_clusters(answers, names))
         key = f"{network.name}/{step.cluster}"
-        answers = tuple(results.values())
-        watching.checks.put(network.name, step.cluster, began, _rename_clusters(answers, names))
         ledger_figures = tuple(
             replace(figures_of_node, cluster=names.get(figures_of_node.cluster, figures_of_node.cluster))
             for figures_of_node in read_ledger_figures(network.name, step.endpoints, answers)

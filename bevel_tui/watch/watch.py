@@ -10,15 +10,16 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import Any
 
 from bevel_tui.clusters.local_networks import find_by_context
+from bevel_tui.clusters.node_answers import NodeAnswers
 from bevel_tui.clusters.state.recorded_state import list_stopped_presets
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
-from bevel_tui.diagnosis.rules.not_yet_created import at_work, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.guarded_client import GuardedClient
 from bevel_tui.network.context_option import use_access_of
@@ -76,9 +77,9 @@ class Watching:
         #: one for each way to a cluster; several may lead to the same cluster
         self.feeds: dict[Way, Feed] = {}
         self.checks = Answers(time.monotonic)
-        #: figures from the checks by network and cluster, and from the nodes' metrics by network
+        #: figures from the checks by network and cluster, and the answers of the nodes by network
         self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
-        self.metrics: dict[str, tuple[LedgerFigures, ...]] = {}
+        self.nodes: dict[str, NodeAnswers] = {}
         self._named = bool(wanted.networks or wanted.contexts)
         self._preset_names = frozenset(network.name for network in wanted.networks)
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
@@ -109,10 +110,10 @@ class Watching:
             for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
                 self._add_feed(hidden.name, str(hidden.file))
         if self.wanted.probe is not None:
-            from bevel_tui.watch.checks import probe_for_ever, read_metrics_for_ever
+            from bevel_tui.watch.checks import ask_nodes_for_ever, probe_for_ever
 
             self._probers.append(asyncio.create_task(probe_for_ever(self, self.wanted.probe)))
-            self._probers.append(asyncio.create_task(read_metrics_for_ever(self)))
+            self._probers.append(asyncio.create_task(ask_nodes_for_ever(self)))
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -164,9 +165,9 @@ class Watching:
                         return True
         return False
 
-    async def snapshots(self) -> AsyncGenerator[Snapshot, None]:
-        """Yield snapshots without end. The first one waits some seconds for slow clusters."""
-        await self.settled(PATIENCE)
+    async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
+        """Yield snapshots without end. The first one waits `patience` seconds for slow clusters."""
+        await self.settled(patience)
         last: Snapshot | None = None
         while True:
             self._changed.clear()
@@ -187,25 +188,33 @@ class Watching:
         for network in snapshot.networks:
             if at_work(snapshot, network.name):
                 self.checks.at_work(network.name)
-                self.metrics.pop(network.name, None)  # they would be outdated when the run ends
+                self.nodes.pop(network.name, None)  # they would be outdated when the run ends
             elif is_stopped(snapshot, network):  # perhaps since its last checks
                 self.checks.forget(network.name)
                 self.ledgers = {
                     key: some for key, some in self.ledgers.items() if not key.startswith(f"{network.name}/")
                 }
-        snapshot = replace(snapshot, checks=self.checks.all(snapshot), ledgers=tuple(chain(*self.ledgers.values())))
-        return replace(snapshot, ledgers=_add_metrics(snapshot, tuple(chain(*self.metrics.values()))))
+        snapshot = replace(
+            snapshot,
+            checks=self.checks.all(snapshot),
+            ledgers=tuple(chain(*self.ledgers.values())),
+            answers=tuple(answer for nodes in self.nodes.values() for answer in nodes.answers),
+        )
+        metrics = tuple(figures for nodes in self.nodes.values() for figures in nodes.figures)
+        return replace(snapshot, ledgers=_add_metrics(snapshot, metrics))
 
     async def probe(self, network: str | None = None) -> None:
         """Run the reachability checks of a network (None: of all networks) once."""
-        from bevel_tui.watch.checks import probe_once, read_metrics
+        from bevel_tui.watch.checks import ask_nodes_once, probe_once
 
         await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
         probed_networks = [
             known_network for known_network in self.running_networks() if network in {None, known_network.name}
         ]
-        await asyncio.gather(*(probe_once(self, known_network) for known_network in probed_networks))
-        await read_metrics(self, set())
+        await asyncio.gather(
+            *(probe_once(self, known_network) for known_network in probed_networks),
+            *(ask_nodes_once(self, known_network.name) for known_network in probed_networks),
+        )
 
     async def investigate(self, within: float) -> None:
         """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
@@ -469,6 +478,7 @@ def _is_different(last: Snapshot, current: Snapshot) -> bool:
         or any(a is not b for a, b in zip(last.clusters, current.clusters, strict=True))
         or last.checks != current.checks
         or last.ledgers != current.ledgers
+        or last.answers != current.answers
         or last.networks != current.networks
     )
 
@@ -477,27 +487,46 @@ def _describe_namespaces(namespaces: frozenset[str]) -> str:
     return f" with an organization in namespace {', '.join(sorted(namespaces))}" if namespaces else ""
 
 
-async def take_snapshot(wanted: WatchScope, *, within: float = 15.0, probe: bool = False) -> Snapshot:
+async def take_snapshot(
+    wanted: WatchScope, *, within: float = 15.0, probe: bool = False, show: Callable[[Snapshot], None] | None = None
+) -> Snapshot:
     """Return one complete snapshot. All responding clusters are read, with the logs of failing containers.
 
-    Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
+    `show` gets incomplete snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
     """
-    from bevel_tui.watch.network_verdict import read_verdict
-
-    async with Watching(wanted) as watching:
+    async with Watching(wanted) as watching, _show_meanwhile(watching, show):
         await watching.settled(within)
-        if probe:
-            await watching.probe()
+        from bevel_tui.watch.checks import examine_once
+        from bevel_tui.watch.network_verdict import read_verdict
+
         running = watching.running_networks()
         # a stopped network whose data is gone only matters to somebody who names it
         judged = watching.networks() if wanted.networks else running
-        verdicts = await asyncio.gather(*(read_verdict(watching, network, within) for network in judged))
+        verdicts, _ = await asyncio.gather(
+            asyncio.gather(*(read_verdict(watching, network, within) for network in judged)),
+            asyncio.gather(*(examine_once(watching, network) for network in running if probe)),
+        )
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
         snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))
     if not snapshot.clusters:
         raise nothing_found(watching)
     return snapshot
+
+
+@contextlib.asynccontextmanager
+async def _show_meanwhile(watching: Watching, show: Callable[[Snapshot], None] | None) -> AsyncGenerator[None, None]:
+    async def follow(show: Callable[[Snapshot], None]) -> None:
+        async for snapshot in watching.snapshots(patience=0.5):
+            show(snapshot)
+
+    tasks = [asyncio.create_task(follow(show))] if show else []
+    try:
+        yield
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
 
 
 async def complete_snapshot(watching: Watching) -> Snapshot:

@@ -9,12 +9,13 @@ from functools import cache
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.judge import WORKS, judge_health, judge_links
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.diagnosis.rules.verdict import WORKS, judge_ledger, judge_links, list_ledger_lines
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, ProgramAnswer, Snapshot
 from bevel_tui.watch.planned_objects import build_network_facts
 from tests.platforms.networks import document
 
@@ -39,10 +40,10 @@ def describe(ledger, *members):
     return build_network_facts(network, dump(network))
 
 
-def take(network, pages, *, since=LONG_AGO, lost=(), hidden=()):
+def take(network, pages, *, since=LONG_AGO, lost=(), hidden=(), hung=()):
     """`pages` returns a node's metrics. The releases in `lost` are on a lost Kubernetes node; `hidden` clusters are not read."""
     shape = read_shape(network.document)
-    clusters, figures = [], []
+    clusters, figures, answers = [], [], []
     for name in sorted(network.clusters.keys() - set(hidden)):
         pods = [
             {
@@ -68,8 +69,16 @@ def take(network, pages, *, since=LONG_AGO, lost=(), hidden=()):
     for node in shape.nodes if shape.metrics else ():
         if node.cluster not in hidden:
             named = LedgerFigures(node.cluster, node.organization, node.release, network=network.name, asked=NOW)
-            figures += shape.metrics.read_page(pages(node), named)
-    return Snapshot(NOW, tuple(clusters), (network,), ledgers=tuple(figures))
+            page = "" if str(node) in hung else pages(node)
+            figures += shape.metrics.read_page(page, named)
+            if page or str(node) in hung or node.role == "chaincode":
+                state = "silent" if str(node) in hung else "answers"
+                answers.append(
+                    ProgramAnswer(
+                        network.name, node.organization, node.release, node.role, state, "no answer", "None/0"
+                    )
+                )
+    return Snapshot(NOW, tuple(clusters), (network,), ledgers=tuple(figures), answers=tuple(answers))
 
 
 def fabric_pages(known, active):
@@ -102,8 +111,8 @@ def besu_pages(peers, ages):
 
 
 def judge(snapshot):
-    verdict = judge_ledger(snapshot, snapshot.networks[0])
-    return verdict.answer, sorted("-".join(sorted(link)) for link in verdict.broken_links)
+    verdict = judge_health(snapshot, snapshot.networks[0])
+    return verdict.answer, sorted({"-".join(sorted(cut)) for cut in verdict.cuts})
 
 
 def each(east, west=0, north=0):
@@ -159,7 +168,7 @@ def test_a_lost_node_names_the_outage_and_the_chaincode():
 def test_the_verdict_names_nodes_that_are_not_installed():
     snapshot = take(describe(*TWO), CUT, hidden=["west"])
     emptied = ClusterSnapshot("west", NOW, {"Pod": ()})
-    verdict = judge_ledger(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
+    verdict = judge_health(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
     assert verdict.answer == "unknown"
     assert "peer0 of carrier" in verdict.reason and verdict.reason.endswith("not installed")
 
@@ -200,4 +209,4 @@ def test_the_line_says_that_a_lost_node_stops_nothing():
     failed = CheckResult(id=WORKS, cluster="east", target=network.name, status="failed", summary="HTTP 503")
     (line,) = list_ledger_lines(replace(snapshot, checks=(failed,)))
     assert (line.status, line.facts["answer"]) == ("failed", "yes")
-    assert line.summary == f"{judge_ledger(snapshot, network).sentence}; HTTP 503"
+    assert line.summary == "takes transactions, but validator-1 of bank is not ready"

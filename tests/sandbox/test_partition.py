@@ -8,7 +8,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.diagnosis.rules.verdict import judge_ledger
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.sandbox.practice import set_partition
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.watch.checks import read_metrics
@@ -21,7 +21,7 @@ async def wait_for_links(watching, *, is_broken):
         while True:
             await read_metrics(watching, set())
             snapshot = watching.now()
-            if bool((verdict := judge_ledger(snapshot, snapshot.networks[0])).broken_links) == is_broken:
+            if bool((verdict := judge_health(snapshot, snapshot.networks[0])).broken_links) == is_broken:
                 return verdict
             await asyncio.sleep(0.5)
 
@@ -44,7 +44,7 @@ async def test_a_partition_is_one_root_cause_until_it_heals(preset, answer, tmp_
         async with api.watch([network], kubeconfig=kubeconfig) as watching:
             await watching.probe()
             healthy = watching.now()
-            assert judge_ledger(healthy, healthy.networks[0]).answer == "yes"
+            assert judge_health(healthy, healthy.networks[0]).answer == "yes"
             assert api.diagnose(healthy).findings == ()
             assert all(figures.height is not None and figures.peers for figures in healthy.ledgers)
 

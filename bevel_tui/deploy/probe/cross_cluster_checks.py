@@ -23,7 +23,8 @@ from dataclasses import replace
 
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.deploy.dns.addresses import find_gateway_step
-from bevel_tui.deploy.probe.check_step import STOPPED, summarize_results
+from bevel_tui.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
+from bevel_tui.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.deploy.run.run_context import RunContext
@@ -150,7 +151,7 @@ async def perform(ctx: RunContext, step: CheckStep) -> Result:
             report(result)
         rounds.end.leave(step.id)
         await rounds.end.wait()
-        if (line := rounds.proof(step.cluster, ctx.plan.network_name)) is not None:
+        if rounds.first(step.cluster) and (line := await _judge_ledger(ctx, step)) is not None:
             report(line)
         combined_result = summarize_results(results)
         return combined_result if from_inside or combined_result.outcome != "ok" else Result("unchanged", WITHOUT)
@@ -162,6 +163,14 @@ async def perform(ctx: RunContext, step: CheckStep) -> Result:
         for task in early.values():
             task.cancel()
         await asyncio.gather(*early.values(), return_exceptions=True)
+
+
+async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
+    total = ctx.checks.results.proof(step.cluster, ctx.plan.network_name)
+    if total is None:
+        return None
+    results, retry = [*ctx.checks.results.list_told(), total], choose_retry_time(ctx.network)
+    return await judge_ledger(ctx.network, ctx.plan, ctx.clusters, results, retry, holds_lease=True) or total
 
 
 async def _send_transactions(

@@ -14,8 +14,13 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
+from bevel_tui.diagnosis.causes.broken_links import (
+    NETWORK_CODES,
+    is_past_complaint,
+    link_by_health,
+    list_causes_on_paths,
+)
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_noise_for
-from bevel_tui.diagnosis.causes.outage_causes import is_past_election, link_outages
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
@@ -55,9 +60,9 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     cause are left out."""
     unique: dict[str, Finding] = {}
     for finding in found:
-        if not is_past_election(snapshot, finding):
+        if not is_past_complaint(snapshot, finding):
             unique.setdefault(finding.id, finding)
-    outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in {OUTAGE, PARTITION}]
+    outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in NETWORK_CODES]
     findings_by_thing: dict[Thing, list[Finding]] = {}
     for finding in unique.values():
         findings_by_thing.setdefault(locate_finding(finding), []).append(finding)
@@ -98,8 +103,8 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     unreported_logs = [
         finding for key, finding in kept_findings.items() if finding.code == "POD-LOG" and key not in reported_findings
     ]
-    reported_findings = link_outages(needs, reported_findings, outages)
-    ordered_findings = tuple(order_findings(_raise_warnings(_inherit_remedies(reported_findings))))
+    reported_findings = link_by_health(needs, reported_findings, outages)
+    ordered_findings = tuple(order_findings(needs, _raise_warnings(_inherit_remedies(reported_findings))))
     return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, unreported_logs)))
 
 
@@ -293,7 +298,9 @@ def _has_cause(start: str, goal: str, causes: dict[str, str]) -> bool:
     return False
 
 
-def order_findings(findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
+def order_findings(needs: Needs, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
+    """Yield each root cause, followed by its consequences."""
+    on_paths = list_causes_on_paths(needs, findings_by_id)
     under: dict[str | None, list[Finding]] = {}
     for finding in findings_by_id.values():
         parent = finding.caused_by if finding.caused_by in findings_by_id else None
@@ -302,12 +309,13 @@ def order_findings(findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
     def weight(finding: Finding) -> int:
         return 1 + sum(weight(consequence) for consequence in under.get(finding.id, ()))
 
-    def rank(finding: Finding, root: bool) -> tuple[int, bool, int, int, str]:
-        """Sort by severity. Among root causes, inaccessible clusters and those with consequences are first. Among
-        consequences, an outage is."""
+    def rank(finding: Finding, root: bool) -> tuple[int, bool, bool, int, int, str]:
+        """Sort by severity. Among root causes, inaccessible clusters, broken links of a ledger and those with consequences
+        are first. Among consequences, an outage is."""
         deep = rank_as_cause(finding.code) if root else -(finding.code in {OUTAGE, PARTITION})
         alone = root and deep > 0 and weight(finding) == 1
-        return GRAVITY[finding.severity], alone, deep, -weight(finding), finding.id
+        is_beside_paths = root and deep > 0 and finding.id not in on_paths
+        return GRAVITY[finding.severity], is_beside_paths, alone, deep, -weight(finding), finding.id
 
     def walk(parent: str | None) -> Iterator[Finding]:
         for finding in sorted(under.get(parent, ()), key=lambda f: rank(f, parent is None)):

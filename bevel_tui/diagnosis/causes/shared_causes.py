@@ -37,6 +37,7 @@ def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator
     roots = [finding for finding in roots if finding.severity != "info"]
     yield from _join_hosts(snapshot, roots)
     yield from _join_routes(roots)
+    yield from _join_deletions(roots)
     for cluster in snapshot.clusters:
         yield from _join_pods(cluster, [f for f in roots if f.cluster == cluster.cluster and f.kind == "Pod"])
 
@@ -127,6 +128,32 @@ def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
                 get_advice(first),
                 command=first.command,
                 evidence=first.evidence,
+                severity=_find_severity(members),
+            ),
+            tuple(finding.id for finding in members),
+        )
+
+
+def _join_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
+    """Yield a finding for the releases that have lost objects, if one command restores them all."""
+    groups: dict[str, list[Finding]] = {}
+    for finding in roots:
+        if finding.code == "HELM-GONE" and finding.command:
+            groups.setdefault(finding.command, []).append(finding)
+    for command, members in groups.items():
+        if len(members) < _WITH_SHARE:
+            continue
+        first, kinds = members[0], ", ".join(sorted({finding.kind for finding in members}))
+        yield SharedCause(
+            make_finding(
+                CODE,
+                first.cluster,
+                first.kind,
+                first.name,
+                f"Objects of {len(members)} releases were deleted ({kinds}).",
+                get_advice(first),
+                where=first.namespace,
+                command=command,
                 severity=_find_severity(members),
             ),
             tuple(finding.id for finding in members),

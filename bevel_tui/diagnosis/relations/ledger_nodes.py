@@ -1,22 +1,25 @@
-"""What a snapshot knows about each node of a ledger: whether its pod runs, since when, and what it reports.
+"""What a snapshot knows about each node of a ledger: whether its pod runs, whether its programs answer, and what it reports.
 
+A node works if it answers. One whose program is silent is ``down``, even if its pod is ready.
 A node that could not be looked at is ``unseen``, which is neither ready nor down. Verdicts keep these three apart.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Literal
 
 from bevel_tui.diagnosis.object_fields import age, workload_of
+from bevel_tui.diagnosis.relations.rollouts import is_starting
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.platforms.common.node_metrics import NodeMetrics
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import (
     Object,
@@ -28,7 +31,14 @@ from bevel_tui.records.objects import (
     get_status,
     has_ready_condition,
 )
-from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, NetworkFacts, PlannedStep, Snapshot
+from bevel_tui.records.snapshot import (
+    ClusterSnapshot,
+    LedgerFigures,
+    NetworkFacts,
+    PlannedStep,
+    ProgramAnswer,
+    Snapshot,
+)
 
 #: seconds in which nodes find each other after a start or a join. Simulated nodes need no time, but timestamps have whole seconds
 _DISCOVERY, _SIMULATED_DISCOVERY = 60.0, 2.0
@@ -39,18 +49,25 @@ State = Literal["ready", "down", "absent", "unseen"]
 
 @dataclass(frozen=True, slots=True)
 class LedgerShape:
-    """What the preset says about a ledger. `metrics` is None if only the pods of its nodes can be judged."""
+    """What the preset says about a ledger. `metrics` is None if only the pods of its nodes can be judged.
+
+    `timeout` is the seconds that a program has for its answer.
+    """
 
     nodes: tuple[LedgerNode, ...]
     services: tuple[Service, ...]
     metrics: NodeMetrics | None
+    timeout: float
+    has_round_timers: bool
 
 
 @dataclass(frozen=True, slots=True)
 class NodeState:
-    """`cluster` is the name in the snapshot. `pod` is a ready one. `workloads` are keys as in plans.
+    """`cluster` is the name in the snapshot. `workloads` are keys as in plans.
 
-    `settled` is the time on this machine's clock from which the node should know the others.
+    - `pod`: a ready one, or else one whose containers have been running for a while. `start` identifies their start.
+    - `settled`: the time on this machine's clock from which the node should know the others.
+    - `unasked`: the `programs` of a ready pod from which no answer is known.
     """
 
     node: LedgerNode
@@ -60,6 +77,20 @@ class NodeState:
     pod: str = ""
     settled: float = 0.0
     figures: tuple[LedgerFigures, ...] = ()
+    start: str = ""
+    programs: tuple[Program, ...] = ()
+    answers: tuple[ProgramAnswer, ...] = ()
+    unasked: tuple[str, ...] = ()
+
+    @property
+    def is_working(self) -> bool:
+        """Whether its pod is ready and all its programs answer."""
+        return self.state == "ready" and not self.unasked
+
+    @property
+    def silent_programs(self) -> tuple[str, ...]:
+        """The names of the programs that hang."""
+        return tuple(answer.program for answer in self.answers if answer.state == "silent")
 
     def find_figures(self, channel: str) -> LedgerFigures | None:
         """What the node reports about a channel; "" on a ledger without channels."""
@@ -73,8 +104,9 @@ def read_shape(document: str) -> LedgerShape | None:
         network = parse_stored(document, source="the snapshot")
     except BevelError:
         return None
-    metrics = platform(network.platform.type).checks().node_metrics(network)
-    return LedgerShape(list_ledger_nodes(network), list_services(network), metrics)
+    checks = platform(network.platform.type).checks()
+    nodes, services = list_ledger_nodes(network), list_services(network)
+    return LedgerShape(nodes, services, checks.node_metrics(network), network.probe.timeout, bool(checks.round_timers))
 
 
 def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeState]:
@@ -85,20 +117,47 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
     steps = {step.id: step for step in network.steps}
     last_job = max(_list_job_ends(snapshot, network), default=0.0)
     figures = _collect_figures(snapshot, network, shape.metrics)
+    answers: dict[tuple[str, str, str], list[ProgramAnswer]] = {}
+    for answer in (answer for answer in snapshot.answers if answer.network == network.name):
+        answers.setdefault((answer.organization, answer.node, answer.start), []).append(answer)
+    answering_hosts = {read_host(check) for check in snapshot.checks if (check.id, check.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
         name = network.organizations.get(node.organization, node.cluster)
-        state = _read_pods(snapshot, NodeState(node, name, "unseen"), steps.get(node.id))
+        state = _read_pods(snapshot, NodeState(node, name, "unseen"), steps.get(node.id), shape.metrics)
+        state = replace(state, answers=tuple(answers.get((node.organization, node.release, state.start), ())))
+        if state.silent_programs:
+            state = replace(state, state="down")
         cluster = snapshot.cluster(name)
         # a watch keeps the last answers from a cluster or a pod that is gone
         if state.state != "down" and (cluster is None or cluster.access.state == "ok"):
             own_figures = tuple(figures.get((node.organization, node.release), ()))
             state = replace(state, settled=max(state.settled, last_job), figures=own_figures)
+        if state.state == "ready":
+            state = replace(state, unasked=tuple(_list_unasked(network, state, answering_hosts)))
         states.append(state)
     return states
 
 
-def _read_pods(snapshot: Snapshot, unseen: NodeState, step: PlannedStep | None) -> NodeState:
+def read_host(check: CheckResult) -> str:
+    """The host in the target of a check, which is a URL, ``host:port`` or a host."""
+    return check.target.rpartition("://")[2].partition("/")[0].partition(":")[0]
+
+
+def _list_unasked(network: NetworkFacts, state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
+    """The checks through the gateway stand in for users who may not forward ports, and in earlier snapshots."""
+    answered = {answer.program for answer in state.answers if answer.state == "answers"}
+    if state.figures:
+        answered.add(state.node.role)
+    for program in (program for program in state.programs if program.name not in answered):
+        endpoints = network.list_endpoints(state.node.organization, state.node.release)
+        if not any(e.id.endswith(f"/{program.witness}") and e.host in answering_hosts for e in endpoints):
+            yield program.name
+
+
+def _read_pods(
+    snapshot: Snapshot, unseen: NodeState, step: PlannedStep | None, metrics: NodeMetrics | None
+) -> NodeState:
     cluster, namespace = snapshot.cluster(unseen.cluster), unseen.node.namespace
     if step is None or cluster is None or cluster.access.state != "ok" or not cluster.covers(namespace):
         return unseen
@@ -111,13 +170,30 @@ def _read_pods(snapshot: Snapshot, unseen: NodeState, step: PlannedStep | None) 
     if all(ready_pods):
         pod = ready_pods[0][0]
         settled = _find_settling(snapshot, cluster, (find_condition(pod, "Ready") or {}).get("lastTransitionTime"))
-        return replace(unseen, state="ready", workloads=workloads, pod=get_name(pod), settled=settled)
+        return _add_pod(replace(unseen, state="ready", workloads=workloads, settled=settled), pod, metrics)
+    if running_pod := next((pod for pod in pods.get(workloads[0], ()) if _has_lost_readiness(cluster, pod)), None):
+        return _add_pod(replace(unseen, state="down", workloads=workloads), running_pod, metrics)
     has_workload = any(key in pods or cluster.find(*key.split("/")) for key in workloads)
     is_installed = has_workload or any((r.namespace, r.name) == (namespace, step.release) for r in cluster.releases)
     can_read_pods = cluster.knows("Pod") or any(get_namespace(pod) == namespace for pod in cluster.of("Pod"))
     if not can_read_pods or not (is_installed or step.managed):
         return unseen
     return replace(unseen, state="down" if is_installed else "absent", workloads=workloads)
+
+
+def _add_pod(state: NodeState, pod: Object, metrics: NodeMetrics | None) -> NodeState:
+    restarts = sum(int(entry.get("restartCount") or 0) for entry in get_status(pod).get("containerStatuses") or ())
+    containers = [container["name"] for container in get_spec(pod).get("containers") or ()]
+    programs = metrics.list_programs(state.node.role, containers) if metrics else ()
+    return replace(state, pod=get_name(pod), start=f"{get_metadata(pod).get('uid')}/{restarts}", programs=programs)
+
+
+def _has_lost_readiness(cluster: ClusterSnapshot, pod: Object) -> bool:
+    """Whether all containers of a pod that is not ready have been running for a while."""
+    if has_ready_condition(pod) or get_metadata(pod).get("deletionTimestamp") or is_starting(cluster, pod):
+        return False
+    starts = [(entry.get("state") or {}).get("running") for entry in get_status(pod).get("containerStatuses") or ()]
+    return bool(starts) and all(start and age(cluster, start.get("startedAt")) > _DISCOVERY for start in starts)
 
 
 def _index_pods(cluster: ClusterSnapshot) -> dict[str, list[Object]]:
@@ -168,13 +244,17 @@ def _collect_figures(
         key: [one for one in several if one.channel or one.block_age is not None] for key, several in stored.items()
     }
     facts_by_host = {
-        check.target.rpartition("://")[2].partition(":")[0]: check.facts
-        for check in snapshot.checks
-        if check.id == "protocol" and check.facts
+        read_host(check): check.facts for check in snapshot.checks if check.id == "protocol" and check.facts
     }
     for endpoint in network.endpoints:
         key = (endpoint.organization, endpoint.release)
-        if not collected.get(key) and endpoint.host in facts_by_host:
-            node = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
-            collected[key] = metrics.read_facts(facts_by_host[endpoint.host], stored.get(key, [node])[0])
+        if endpoint.host not in facts_by_host or (collected.get(key) and snapshot.answers):
+            continue
+        node = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
+        checked = metrics.read_facts(facts_by_host[endpoint.host], stored.get(key, [node])[0])
+        # earlier versions read the metrics once, so only the checks show a height that does not change
+        since = {one.channel: one.since for one in checked}
+        collected[key] = [
+            replace(one, since=since.get(one.channel, one.since)) for one in collected.get(key, ())
+        ] or checked
     return collected

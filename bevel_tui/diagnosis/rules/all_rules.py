@@ -111,7 +111,7 @@ ACROSS: tuple[WideRule, ...] = (
     api_access.report_shared_domains,
     certificate_rules.report_ending_certificates,
     services_and_gateways.report_shared_owners,
-    outages.report_outages,
+    outages.report_health,
     reachability.report_failed_checks,
     reachability.report_ledger_problems,
     reachability.report_lagging_nodes,

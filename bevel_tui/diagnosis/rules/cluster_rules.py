@@ -109,7 +109,7 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             snapshot.cluster,
             f"All {len(all_nodes)} nodes in cluster {snapshot.cluster} are cordoned.",
             load_advice("uncordon"),
-            command=kubectl(None, f"uncordon {' '.join(map(get_name, all_nodes))}"),
+            command=kubectl(None, "get nodes"),
         )
 
 
@@ -246,7 +246,7 @@ def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
                     "The webhook's software was uninstalled. Delete the webhook configuration, or reinstall the software."
                     if is_missing
                     else "Start the webhook's pods, or delete the configuration if the software was uninstalled.",
-                    command=kubectl(None, f"delete {kind.lower()} {get_name(config)}")
+                    command=kubectl(None, f"describe {kind.lower()} {get_name(config)}")
                     if is_missing
                     else kubectl(service_namespace, "get pods,endpointslices"),
                     blames=(f"Service/{service_namespace}/{service_name}",),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
@@ -354,6 +355,10 @@ def _is_about_ready_container(event: Object, pod: Object) -> bool:
     return any(entry.get("ready") and path.endswith(f"{{{name}}}") for name, entry in containers(pod))
 
 
+#: seconds of readiness after which a restart is over; restarts from which it is still worth a warning
+_RECOVERED, _REPEATED_KILLS = 45.0, 3
+
+
 def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-PROBE and POD-LIVENESS for pods that run but do not answer."""
     for pod in snapshot.of("Pod"):
@@ -367,7 +372,12 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         kill = _find_probe_kill(snapshot, pod)
         failures = [event for event in _recent_events(snapshot, pod) if event.get("reason") == "Unhealthy"]
         if kill is not None and restarted:
-            yield _report_probe_kill(snapshot, pod, kill, [str(event.get("message")) for event in failures])
+            finding = _report_probe_kill(snapshot, pod, kill, [str(event.get("message")) for event in failures])
+            if ready.get("status") != "True" or age(snapshot, ready.get("lastTransitionTime")) < _RECOVERED:
+                yield finding
+            elif max(int(entry.get("restartCount") or 0) for _, entry in containers(pod)) >= _REPEATED_KILLS:
+                warning = finding.model_copy(update={"severity": "warning"})
+                yield warning.with_facts(replace(finding.facts, is_from_ready_pod=True))
             continue
         probe_messages = [str(event.get("message")) for event in failures if not _is_about_ready_container(event, pod)]
         probed = [message for message in probe_messages if message.startswith(("Readiness probe", "Startup probe"))]

@@ -12,15 +12,8 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
-from bevel_tui.diagnosis.rules.not_yet_created import (
-    at_work,
-    has_inventory,
-    has_releases,
-    is_gone,
-    is_stopped,
-    lost_organizations,
-    with_keys,
-)
+from bevel_tui.diagnosis.relations.network_presence import at_work, has_inventory, has_releases, is_stopped
+from bevel_tui.diagnosis.rules.not_yet_created import is_gone, lost_organizations, with_keys
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, find_condition, get_name, get_namespace, get_status

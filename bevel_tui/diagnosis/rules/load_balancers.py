@@ -115,7 +115,7 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
             service,
             f"The load balancer for Service {get_name(service)} has no nodes: every node has the label {_EXCLUDED}.",
             "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it.",
-            command=kubectl(None, f"label nodes --all {_EXCLUDED}-"),
+            command=kubectl(None, f"get nodes -l {_EXCLUDED}"),
             evidence=(", ".join(map(get_name, nodes[:5])),),
         )
 

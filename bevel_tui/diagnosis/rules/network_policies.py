@@ -52,8 +52,8 @@ def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
                 if orderers
                 else ""
             ),
-            "Delete the policy, or add the ledger's ports to it.",
-            command=kubectl(get_namespace(policy), f"delete networkpolicy {get_name(policy)}"),
+            "Ask the policy's owner to add the ledger's ports to it, or to delete it.",
+            command=kubectl(get_namespace(policy), f"describe networkpolicy {get_name(policy)}"),
             evidence=(f"made {policy['metadata'].get('creationTimestamp')}",),
         )
 

@@ -1,39 +1,94 @@
-"""Rules NET-PARTITION and LEDGER-OUTAGE: the verdict on a ledger as a finding. `causes.outage_causes` links them."""
+"""The findings that follow from `Health`: POD-HUNG, NET-PARTITION, LEDGER-ROUNDS, LEDGER-OUTAGE, and nodes that stay behind.
+
+`causes.broken_links` puts them in their place among the other findings.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import bevel_tui_command, make_finding
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.diagnosis.rules.verdict import Verdict, describe_links, judge_ledger
-from bevel_tui.records.findings import Finding
+from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_names
+from bevel_tui.diagnosis.health.partitions import describe_cuts
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_host
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
-PARTITION, OUTAGE = "NET-PARTITION", "LEDGER-OUTAGE"
+HUNG, PARTITION, ROUNDS, OUTAGE = "POD-HUNG", "NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"
 #: the most lines of evidence
 _QUOTED = 8
+_TIMEOUTS = frozenset({"protocol-timeout", "tls-timeout"})
 
 
-def report_outages(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report each partition, and each ledger that takes no transactions for another reason."""
+def report_health(snapshot: Snapshot) -> Iterator[Finding]:
+    """Report the broken links that no Kubernetes object shows, and each ledger that takes no transactions."""
     for network in snapshot.networks:
-        verdict = judge_ledger(snapshot, network)
-        if verdict.broken_links:
-            yield _report_partition(network, verdict)
-        elif verdict.stopped:
-            yield _report_outage(network, verdict)
+        health = judge_health(snapshot, network)
+        for broken in health.broken_links:
+            if broken.link == "blocks":
+                yield _report_lagging_node(network, health, broken)
+            elif broken.link in {"pod", "program"} and broken.state.pod:
+                yield from _report_hang(snapshot, network, broken.state)
+        if health.cuts:
+            yield _report_partition(network, health)
+        elif health.stopped:
+            yield _report_outage(network, health)
+        if health.has_grown_rounds:
+            yield _report_rounds(network, health)
 
 
-def _report_partition(network: NetworkFacts, verdict: Verdict) -> Finding:
-    links = verdict.broken_links
-    nodes = [state for state in verdict.nodes if any(state.cluster in link for link in links)]
+def _report_hang(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> Iterator[Finding]:
+    """Without an answer of its own, a program counts as hung if its pod has lost its readiness and requests to it time out."""
+    evidence = [f"{answer.program}: {answer.detail}" for answer in state.answers if answer.state == "silent"]
+    if not state.silent_programs and all(answer.state == "unasked" for answer in state.answers):
+        hosts = {endpoint.host for endpoint in network.list_endpoints(state.node.organization, state.node.release)}
+        evidence = [
+            f"{c.target}: {c.summary}" for c in snapshot.checks if c.code in _TIMEOUTS and read_host(c) in hosts
+        ]
+    if evidence:
+        yield make_finding(
+            HUNG,
+            state.cluster,
+            "Pod",
+            state.pod,
+            f"The program ({join_names(state.silent_programs or [state.node.role])}) is running, but does not answer.",
+            "Check whether the pod lacks processor time or memory. If it does not, restart the pod. Its volumes stay.",
+            where=state.node.namespace,
+            command=kubectl(state.node.namespace, f"delete pod {state.pod}"),
+            evidence=evidence,
+            facts=Facts(is_guess=not state.silent_programs),
+        )
+
+
+def _report_lagging_node(network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
+    state = broken.state
+    return make_finding(
+        "LEDGER-BEHIND",
+        state.cluster,
+        "Ledger",
+        state.node.release,
+        f"Node {broken.reason}.",
+        "Check whether its pod can connect to the nodes that make the blocks. This command tests each connection from a pod:",
+        where=state.node.namespace,
+        command=bevel_tui_command(network.name, "check "),
+        evidence=_quote_figures(state),
+        severity="error" if state.node.organization in health.blocked else None,
+    )
+
+
+def _report_partition(network: NetworkFacts, health: Health) -> Finding:
+    nodes = [state for state in health.nodes if any(state.cluster in cut for cut in health.cuts)]
     reporting = [state for state in reversed(nodes) if state.figures]
-    place = max(reporting, key=lambda state: sum(state.cluster in link for link in links))
-    effect = "the ledger takes no transactions" if verdict.answer == "no" else "some clients cannot send transactions"
-    clause = describe_links(links)
-    releases = {(state.node.organization, state.node.release) for state in nodes}
-    ports = sorted({e.port for e in network.endpoints if (e.organization, e.release) in releases} - {80})
+    place = max(reporting, key=lambda state: sum(state.cluster == source for source, _ in health.cuts))
+    effect = "some clients cannot send transactions"
+    if health.answer == "no":
+        effect = "the ledger takes no transactions"
+    elif health.blocked:
+        effect = f"{join_names(health.blocked)} cannot send transactions"
+    clause = describe_cuts(health.cuts)
+    endpoints = (e for state in nodes for e in network.list_endpoints(state.node.organization, state.node.release))
+    ports = sorted({endpoint.port for endpoint in endpoints} - {80})
     remedy = "Check the firewalls, security groups and routes between these clusters. The pods of each must reach the gateway of the other"
     remedy += f" (TCP {', '.join(map(str, ports))})." if ports else "."
     if unseen := sorted({state.node.organization for state in nodes if state.state == "unseen"}):
@@ -51,20 +106,39 @@ def _report_partition(network: NetworkFacts, verdict: Verdict) -> Finding:
     )
 
 
-def _report_outage(network: NetworkFacts, verdict: Verdict) -> Finding:
-    place = (verdict.culprits or [state for state in verdict.nodes if state.figures] or verdict.nodes)[0]
+def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
+    voters = [state for state in health.nodes if state.node.role == "validator"]
+    place = next(state for state in voters if state.figures)
+    remedy = "Restart all validators at the same time, which resets their timeouts."
+    if foreign := sorted({state.node.organization for state in voters if not state.node.managed}):
+        remedy += f" Ask the operators of {join_names(foreign)} to restart theirs, too."
+    return make_finding(
+        ROUNDS,
+        place.cluster,
+        "Ledger",
+        network.name,
+        "The validators see each other, but make no blocks: their round timeouts have grown.",
+        f"{remedy} A deployment does that:",
+        where=place.node.namespace,
+        command=bevel_tui_command(network.name),
+        evidence=[line for state in voters for line in _quote_figures(state)][:_QUOTED],
+    )
+
+
+def _report_outage(network: NetworkFacts, health: Health) -> Finding:
+    place = (health.culprits or [state for state in health.nodes if state.figures] or health.nodes)[0]
     remedy = "Check whether the nodes can reach each other. This command tests each connection from a pod:"
     return make_finding(
         OUTAGE,
         place.cluster,
         "Ledger",
         network.name,
-        f"No transactions: {verdict.reason}.",
-        "Get these nodes running again. Their events and logs show why they are not." if verdict.culprits else remedy,
+        f"No transactions: {health.reason}.",
+        "Get these nodes running again. Their events and logs show why they are not." if health.culprits else remedy,
         where=place.node.namespace,
-        command=None if verdict.culprits else bevel_tui_command(network.name, "check "),
-        evidence=[f"stopped: {name}" for name in verdict.stopped[:_QUOTED]],
-        blames=[f"@{state.cluster}/{key}" for state in verdict.culprits for key in state.workloads],
+        command=None if health.culprits else bevel_tui_command(network.name, "check "),
+        evidence=[f"stopped: {name}" for name in health.stopped[:_QUOTED]],
+        blames=[f"@{state.cluster}/{key}" for state in health.culprits for key in state.workloads],
     )
 
 

@@ -20,10 +20,10 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_connec
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import containers, find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
+from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import Thing, is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
-from bevel_tui.diagnosis.rules.not_yet_created import may_be_deployed
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult

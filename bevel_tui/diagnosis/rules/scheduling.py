@@ -125,7 +125,7 @@ def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> It
         command = explanation.command
         if explanation.code == "POD-SCHED-CORDON":
             cordoned = [get_name(node) for node in snapshot.of("Node") if get_spec(node).get("unschedulable")]
-            command = kubectl(None, f"uncordon {' '.join(cordoned)}" if cordoned else "get nodes")
+            command = kubectl(None, f"describe nodes {' '.join(cordoned)}" if cordoned else "get nodes")
         scaling = find_newest_answer(events_about(snapshot, pod, "Pod"))
         if scaling.kind == "none":
             scaling = _find_logged_refusal(snapshot, pod)

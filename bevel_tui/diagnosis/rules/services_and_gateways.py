@@ -379,8 +379,8 @@ def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                     own_route,
                     f"Ingress {place}/{foreign_name} also has a route for host {key[1]}, to Service {first_target if foreign_route is first_route else target}"
                     + (". The gateway uses that Ingress because it is older." if foreign_route is first_route else "."),
-                    f"Delete Ingress {place}/{foreign_name} if it is no longer needed. Otherwise, change its host.",
-                    command=kubectl(place, f"delete ingress {foreign_name}"),
+                    f"Ask the owner of Ingress {place}/{foreign_name} to delete it, or to change its host.",
+                    command=kubectl(place, f"describe ingress {foreign_name}"),
                     evidence=(
                         f"{place}/{foreign_name}: made {foreign_route['metadata'].get('creationTimestamp')}",
                         f"{get_namespace(own_route)}/{get_name(own_route)}: made {own_route['metadata'].get('creationTimestamp')}",

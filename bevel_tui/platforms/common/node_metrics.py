@@ -2,10 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.records.snapshot import LedgerFigures
+
+
+@dataclass(frozen=True, slots=True)
+class Program:
+    """A program in the pods of the nodes with a `role`, and a request that only a working program answers.
+
+    - `path`: of an HTTP request. None: the program is a gRPC server without TLS.
+    - `container`: only pods with this container have the program.
+    - `witness`: the name of the node's endpoint whose check also asks this program.
+    """
+
+    name: str
+    role: str
+    port: int
+    path: str | None = None
+    container: str = ""
+    witness: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -26,3 +43,13 @@ class NodeMetrics:
     """The same while as many voters are down as the ledger tolerates."""
     foreign_contracts: frozenset[str] = frozenset()
     """Contracts whose servers are not part of the network."""
+    other_programs: tuple[Program, ...] = ()
+    """Programs without these metrics that a transaction needs."""
+    client_endpoint: str = "rpc"
+    """The name of a node's endpoint that carries transactions."""
+
+    def list_programs(self, role: str, containers: Container[str]) -> tuple[Program, ...]:
+        """The programs in the pod of a node. The one with the metrics has the name of the role."""
+        programs = [Program(role, role, self.port, "/metrics")] if role in self.roles else []
+        programs += (one for one in self.other_programs if one.role == role)
+        return tuple(one for one in programs if not one.container or one.container in containers)

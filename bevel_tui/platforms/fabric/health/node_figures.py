@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.platforms.common.node_metrics import NodeMetrics
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.fabric.health import channel_agreement
-from bevel_tui.platforms.fabric.health.channel_agreement import CONSENTERS, KNOWN_PEERS, LAST, LAST_AT
+from bevel_tui.platforms.fabric.health.channel_agreement import CONSENTERS, FIRST, FIRST_AT, KNOWN_PEERS, LAST, LAST_AT
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerFigures
@@ -26,6 +26,12 @@ def describe_metrics(network: Network) -> NodeMetrics:
         read_page=_read_page,
         read_facts=_read_facts,
         foreign_contracts=frozenset(one.name for one in chaincodes(network) if one.external and one.external.address),
+        other_programs=(
+            Program("chaincode", "chaincode", 9999),
+            # the welcome message needs no login. A peer's /healthz asks CouchDB, too
+            Program("CouchDB", "peer", 5984, "/", container="couchdb", witness="ops"),
+        ),
+        client_endpoint="grpc",
     )
 
 
@@ -51,6 +57,8 @@ def _read_facts(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFig
             height=int(lengths[channel]) - 1 if channel in lengths else None,
             peers=int(known_peers[channel]) if channel in known_peers else None,
         )
+        if FIRST in facts and facts[FIRST] == facts[LAST]:
+            figures = replace(figures, since=figures.asked - float(facts[FIRST_AT]))
         if channel in consenters:
             leads, active, size = map(int, consenters[channel].split("/"))
             others = max(active - 1, 0) if size > 1 else None

@@ -1,0 +1,1 @@
+"""Whether a ledger takes transactions, from whom, and which link of their path is broken. Pure."""

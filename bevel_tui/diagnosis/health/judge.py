@@ -1,0 +1,166 @@
+"""Build the `Health` of a network from a snapshot: first its services, then the path of each organization."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import permutations
+
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, Verdict, describe_failures, join_names, rank_verdict
+from bevel_tui.diagnosis.health.partitions import count_seen, describe_cuts, find_cuts, list_peer_reports
+from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links
+from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
+from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
+from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+
+#: ids of checks
+WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
+_OTHER_LEDGER = ("ledger-other-genesis", "ledger-other-chain")
+
+
+def judge_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
+    """The health of one network. The answer is no as soon as one channel or contract works for nobody."""
+    key = ("health", network.name)
+    if key not in snapshot.memo:
+        snapshot.memo[key] = _judge_network(snapshot, network)
+    health: Health = snapshot.memo[key]
+    return health
+
+
+def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
+    """The state of the connections (from, to) between clusters: failed, or ok if their nodes all see each other."""
+    working: set[tuple[str, str]] = set()
+    broken: set[tuple[str, str]] = set()
+    for network in snapshot.networks:
+        health = judge_health(snapshot, network)
+        broken |= health.cuts
+        for channel in {figures.channel for state in health.nodes for figures in state.figures}:
+            reports = list_peer_reports(health.nodes, channel)
+            if count_seen(reports) == len(reports):  # more would be nodes in unknown clusters
+                clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}
+                working.update(permutations(clusters, 2))
+    return dict.fromkeys(working, "ok") | dict.fromkeys(broken, "failed")
+
+
+def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
+    shape, states = read_shape(network.document), tuple(list_node_states(snapshot, network))
+    if shape is None or not states:
+        return Health("unknown", "the snapshot does not describe its nodes")
+    if is_stopped(snapshot, network):
+        return Health("no", "the network is stopped, and its data is kept", states)
+    is_changing = at_work(snapshot, network.name)
+    if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
+        return Health("no", "no node is installed", states)
+    health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
+    if is_changing and (health.answer != "yes" or health.cuts or health.blocked):
+        return Health("unknown", "a run of bevel-tui is changing the network", states)
+    return health
+
+
+def _judge_paths(
+    snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, states: tuple[NodeState, ...]
+) -> Health:
+    # nodes of different ledgers refuse each other over a link that works
+    has_two_ledgers = any(check.code in _OTHER_LEDGER for check in snapshot.checks)
+    cuts = frozenset() if has_two_ledgers else find_cuts(snapshot, shape, states)
+    links = tuple(find_broken_links(snapshot, network, shape, states))
+    judge = ServiceJudge(snapshot, shape, states, cuts)
+    services = [(service, judge.judge_service(service)) for service in judge.list_services()]
+    organizations = {
+        name: _judge_organization(judge, services, entries, links)
+        for name, entries in _list_entries(judge, shape).items()
+    }
+    health = Health("yes", "", states, organizations, links, cuts=cuts)
+    if refusals := [(service, verdict) for service, verdict in services if verdict.answer == "no"]:
+        culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
+        has_grown_rounds = not (culprits or has_two_ledgers) and judge.has_grown_rounds(refusals[0][0])
+        return replace(
+            health,
+            answer="no",
+            reason=describe_cuts(cuts) if cuts else refusals[0][1].reason,
+            stopped=tuple(service.name for service, _ in refusals),
+            culprits=tuple(culprits.values()),
+            has_grown_rounds=has_grown_rounds,
+        )
+    if organizations and len(health.blocked) == len(organizations):
+        reason = organizations[health.blocked[0]].reason
+        if links and {broken.link for broken in links} <= LOCAL_LINKS:
+            return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
+        return replace(health, answer="no", reason=reason)
+    if doubts := [verdict.reason for _, verdict in services if verdict.answer == "unknown"]:
+        reasons = (doubts[0], describe_cuts(cuts)) if cuts else doubts[:1]
+        return replace(health, answer="unknown", reason="; ".join(reasons))
+    return replace(health, reason=_describe_restriction(health))
+
+
+def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[NodeState]]:
+    """The nodes to which the clients of each organization connect. On a chain without endorsers, voters also serve clients."""
+    entries: dict[str, list[NodeState]] = {}
+    has_endorsers = any(service.kind == "endorsement" for service in shape.services)
+    for kind in ("access",) if has_endorsers or shape.metrics is None else ("access", "consensus"):
+        served = set(entries)
+        for service in (service for service in shape.services if service.kind == kind):
+            for state in judge.list_states(service):
+                if state.node.organization not in served:
+                    entries.setdefault(state.node.organization, []).append(state)
+    return entries
+
+
+def _judge_organization(
+    judge: ServiceJudge,
+    services: Sequence[tuple[Service, Verdict]],
+    entries: Sequence[NodeState],
+    links: Sequence[BrokenLink],
+) -> Verdict:
+    """The worst verdict on the organization's path. Among equals, the one nearest to the ledger counts."""
+    organization, cluster = entries[0].node.organization, entries[0].cluster
+    verdicts = [
+        verdict
+        if verdict.answer == "no"
+        else min(judge.judge_sender(service, organization, cluster), verdict, key=rank_verdict)
+        for service, verdict in services
+    ]
+    broken = {one.state.node: one for one in links}
+    usable = [state for state in entries if state.node not in broken]
+    if not usable:
+        is_down = all(state.state == "down" for state in entries)
+        verdicts.append(Verdict("no", describe_failures(entries) if is_down else broken[entries[0].node].reason))
+    elif not any(state.is_working for state in usable):
+        verdicts.append(Verdict("unknown", describe_unasked(usable)))
+    return min(verdicts, key=rank_verdict, default=YES)
+
+
+def _describe_restriction(health: Health) -> str:
+    """What follows "takes transactions, but". Empty if nothing is wrong."""
+    if health.blocked:
+        return f"not from {join_names(health.blocked)}: {health.organizations[health.blocked[0]].reason}"
+    if health.cuts:
+        return describe_cuts(health.cuts)
+    if down := [state for state in health.nodes if state.state == "down"]:
+        return describe_failures(down)
+    if health.broken_links:
+        return health.broken_links[0].reason
+    for name, verdict in health.organizations.items():
+        is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
+        if verdict.answer == "unknown" and is_ours:
+            return f"perhaps not from {name}: {verdict.reason}"
+    return ""
+
+
+def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
+    """A transaction is the best evidence. Where the nodes cannot be asked, a failed check of the ledger raises a doubt."""
+    if health.answer == "no":
+        return health
+    sent = {check.status: check for check in snapshot.checks if check.id == TRANSACTION}
+    if "failed" in sent:
+        return replace(health, answer="no", reason=f"the test transaction has failed: {sent['failed'].summary}")
+    if "ok" in sent:
+        organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
+        proved = replace(health, answer="yes", organizations=organizations)
+        return replace(proved, reason=_describe_restriction(proved))
+    has_failed = any((c.id, c.target, c.status) == (WORKS, network.name, "failed") for c in snapshot.checks)
+    if shape.metrics is None and has_failed and health.answer == "yes":
+        return replace(health, answer="unknown", reason="enough nodes are ready, but a check of the ledger has failed")
+    return health

@@ -1,0 +1,108 @@
+"""The health of a network as one value. `status`, `diagnose`, `check`, the dashboard, `mcp` and a deployment all show this.
+
+A transaction has a path: name, load balancer, gateway, route, Service, pod, program, and then endorsers and quorum. Only the
+broken link that is nearest to the ledger counts for a node, because the links before it fail as a consequence.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from typing import Literal
+
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+
+Answer = Literal["yes", "no", "unknown"]
+#: from the client to the ledger. ``blocks``: the node runs, but does not get the new blocks
+Link = Literal["name", "load balancer", "gateway", "route", "Service", "pod", "program", "blocks"]
+#: connections from the pods of one cluster to another cluster
+Direction = tuple[str, str]
+
+#: the most nodes that a sentence names
+_NAMED = 3
+
+
+@dataclass(frozen=True, slots=True)
+class BrokenLink:
+    """The broken link on the path to a node. `reason` is a clause. `host` is set for the links that checks have tested."""
+
+    link: Link
+    state: NodeState = field(repr=False)
+    reason: str
+    host: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The answer for one service or one organization. `reason` is a clause, and `culprits` are the nodes that it lacks."""
+
+    answer: Answer
+    reason: str = ""
+    culprits: tuple[NodeState, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """`reason` is a clause without a full stop. It is empty only if nothing is wrong.
+
+    - `organizations`: whether the clients of each can send. Organizations without a node for clients are left out.
+    - `stopped`: the names of the services that do not work. Empty for a network that is not deployed.
+    - `culprits`: the nodes that these services lack.
+    - `cuts`: the directions in which clusters cannot connect.
+    - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
+    """
+
+    answer: Answer
+    reason: str = ""
+    nodes: tuple[NodeState, ...] = field(default=(), repr=False)
+    organizations: dict[str, Verdict] = field(default_factory=dict)
+    broken_links: tuple[BrokenLink, ...] = ()
+    stopped: tuple[str, ...] = ()
+    culprits: tuple[NodeState, ...] = ()
+    cuts: frozenset[Direction] = frozenset()
+    has_grown_rounds: bool = False
+
+    @property
+    def sentence(self) -> str:
+        """The answer and its reason, to follow the word "Ledger"."""
+        if self.answer == "yes":
+            return f"takes transactions, but {self.reason}" if self.reason else "takes transactions"
+        if self.answer == "unknown":
+            return f"unknown whether it takes transactions: {self.reason}"
+        return f"takes no transactions: {self.reason}"
+
+    @property
+    def blocked(self) -> tuple[str, ...]:
+        """The organizations whose clients cannot send."""
+        return tuple(name for name, verdict in self.organizations.items() if verdict.answer == "no")
+
+
+def rank_verdict(verdict: Verdict) -> int:
+    """No is the lowest, and yes the highest."""
+    return ("no", "unknown", "yes").index(verdict.answer)
+
+
+def name_nodes(states: Sequence[NodeState]) -> str:
+    """``peer0 of maker and peer1 of maker``. Many nodes are counted."""
+    return join_names([str(state.node) for state in states])
+
+
+def join_names(names: Iterable[str]) -> str:
+    """``a, b and c``. Many names are counted."""
+    listed = list(names)
+    if len(listed) > _NAMED:
+        listed = [*listed[: _NAMED - 1], f"{len(listed) - _NAMED + 1} more"]
+    *first, last = listed
+    return f"{', '.join(first)} and {last}" if first else last
+
+
+def describe_failures(states: Sequence[NodeState]) -> str:
+    """A clause about nodes that are down. It names those that hang, or else all."""
+    hung = [state for state in states if state.silent_programs]
+    if not hung:
+        return f"{name_nodes(states)} {'is' if len(states) == 1 else 'are'} not ready"
+    names = [
+        str(state.node) if state.node.role in state.silent_programs else f"{state.silent_programs[0]} of {state.node}"
+        for state in hung
+    ]
+    return f"{join_names(names)} {'does' if len(hung) == 1 else 'do'} not answer"

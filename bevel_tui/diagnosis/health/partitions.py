@@ -1,0 +1,172 @@
+"""Which clusters of a ledger cannot reach each other, from what its nodes count and from the blocks that they lack.
+
+Metrics say how many peers a node has, not which. So a cluster counts as cut off only if none of its nodes sees more nodes
+than the cluster has, although others run elsewhere. Gossip uses a connection in both directions, whoever has opened it. A cut
+in one direction therefore only shows as peers that stay behind. A node that has just started proves nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import permutations, product
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.health.model import Direction, join_names
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.records.snapshot import LedgerFigures, Snapshot
+
+#: seconds that a block may be late, for slow nodes and clocks that differ
+LATENESS = 10.0
+#: seconds without a new block after which a peer that lacks blocks counts as stuck. A full block can take two
+STUCK = 3.0
+#: the checks read a peer twice within a second. That only counts if it lacks this many blocks
+_FAR_BEHIND = 3
+
+
+class Report(NamedTuple):
+    """A node, and what it says about one channel."""
+
+    source: NodeState
+    figures: LedgerFigures
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether the node had time to find the others before it was asked."""
+        return self.source.settled <= self.figures.asked
+
+
+def list_reports(states: Sequence[NodeState], channel: str) -> list[Report]:
+    """The nodes that report on a channel."""
+    return [Report(state, figures) for state in states if (figures := state.find_figures(channel))]
+
+
+def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[Report]:
+    """The nodes that count their peers. Voters with a leader only count each other, and are left out."""
+    reports = list_reports(states, channel)
+    return [report for report in reports if report.figures.has_leader is None and report.figures.peers is not None]
+
+
+def count_seen(reports: Sequence[Report]) -> int:
+    """The most nodes that one of these sees, itself included."""
+    return max(((report.figures.peers or 0) + 1 for report in reports), default=0)
+
+
+def list_missed(group: Sequence[Report], outsiders: Sequence[NodeState]) -> list[NodeState]:
+    """The `outsiders` that a group should see, if it sees only itself. Otherwise none."""
+    if not any(report.is_settled for report in group) or count_seen(group) > len(group):
+        return []
+    asked = min(report.figures.asked for report in group)
+    return [outsider for outsider in outsiders if outsider.settled <= asked]
+
+
+def read_block_age(snapshot: Snapshot, report: Report) -> float | None:
+    """A block's time is that of a cluster. If the clock of this machine is ahead, the block is younger than it seems."""
+    cluster, age = snapshot.cluster(report.source.cluster), report.figures.block_age
+    skew = cluster.access.skew if cluster is not None else None
+    return None if age is None else age + min(skew or 0.0, 0.0)
+
+
+def count_missing_blocks(state: NodeState, states: Sequence[NodeState]) -> int:
+    """The most blocks that a node lacks in one of its channels. 0 for a voter with a leader, which clients do not ask."""
+    return max((_count_gap(figures, states) for figures in state.figures), default=0)
+
+
+def _count_gap(figures: LedgerFigures, states: Sequence[NodeState]) -> int:
+    if figures.height is None or figures.has_leader is not None:
+        return 0
+    return max(report.figures.height or 0 for report in list_reports(states, figures.channel)) - figures.height
+
+
+def stays_behind(snapshot: Snapshot, shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
+    """Whether a node lacks blocks that others have, and gets no new ones."""
+    for report in (Report(state, figures) for figures in state.figures):
+        if shape.metrics is None or not report.is_settled:
+            continue
+        if shape.metrics.block_period:
+            # a node that downloads the chain has peers
+            is_late = (read_block_age(snapshot, report) or 0.0) > shape.metrics.longest_pause + LATENESS
+            is_stuck, gap = is_late and report.figures.peers == 0, 1
+        elif any(answer.state == "answers" for answer in state.answers):
+            is_stuck, gap = report.figures.since >= STUCK, 1
+        else:
+            is_stuck, gap = report.figures.since > 0, _FAR_BEHIND
+        if is_stuck and _count_gap(report.figures, states) >= gap:
+            return True
+    return False
+
+
+def find_cuts(snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState]) -> frozenset[Direction]:
+    """The directions in which clusters cannot connect."""
+    cuts: set[Direction] = set()
+    for service in shape.services:
+        if service.kind == "consensus":
+            pairs = (*_find_among_peers(shape, states, service.channel), *_find_among_voters(states, service))
+            cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
+            cuts.update(_find_one_way_cuts(snapshot, shape, states, service.channel))
+    return frozenset(cuts)
+
+
+def describe_cuts(cuts: Iterable[Direction]) -> str:
+    """``clusters east and west cannot reach each other``, or ``cluster west cannot reach east``."""
+    cuts = set(cuts)
+    pairs = sorted((source, target) for source, target in cuts if source < target and (target, source) in cuts)
+    if not pairs:
+        sources, targets = (sorted(set(names)) for names in zip(*cuts, strict=True))
+        return f"cluster{'s' * (len(sources) > 1)} {join_names(sources)} cannot reach {join_names(targets)}"
+    clusters = sorted({cluster for pair in pairs for cluster in pair})
+    common = [cluster for cluster in clusters if all(cluster in pair for pair in pairs)]
+    if len(common) == 1:
+        return f"cluster {common[0]} is cut off from {join_names(name for name in clusters if name != common[0])}"
+    return f"clusters {join_names(clusters)} cannot reach each other"
+
+
+def _find_one_way_cuts(
+    snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState], channel: str
+) -> Iterator[Direction]:
+    """A peer fetches its blocks from the orderers. If all peers of a cluster without orderers are stuck, it reaches none."""
+    ordering = {report.source.cluster for report in list_reports(states, channel) if report.figures.has_leader}
+    peers = [report for report in list_reports(states, channel) if report.figures.has_leader is None]
+    for cluster in {report.source.cluster for report in peers} - ordering if ordering else ():
+        if all(stays_behind(snapshot, shape, one.source, states) for one in peers if one.source.cluster == cluster):
+            yield from product([cluster], ordering)
+
+
+def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
+    reports = list_peer_reports(states, channel)
+    # without a contract, the other operators may not have joined the channel yet
+    endorsers = {n for s in shape.services if s.contract and s.channel == channel for n in s.quorum.list_nodes()}
+    unseen = [
+        state
+        for state in states
+        if state.state == "unseen" and (not channel or (state.node in endorsers and state.node.role == "peer"))
+    ]
+    others = [*(report.source for report in reports), *unseen]
+    period = shape.metrics.block_period if shape.metrics else 0.0
+    for cluster in {report.source.cluster for report in reports}:
+        local = [report for report in reports if report.source.cluster == cluster]
+        # a node need not be connected to all others, so fresh blocks count more than few peers
+        if period and any((report.figures.block_age or 0.0) <= 2 * period + LATENESS / 2 for report in local):
+            continue
+        for missed in list_missed(local, [other for other in others if other.cluster != cluster]):
+            yield cluster, missed.cluster
+
+
+def _find_among_voters(states: Sequence[NodeState], consensus: Service) -> Iterator[Direction]:
+    """A cluster whose voters have no leader, although the voters of all clusters together are enough."""
+    voters = [report for report in list_reports(states, consensus.channel) if report.figures.has_leader is not None]
+    if not all(report.is_settled for report in voters) or not consensus.quorum.is_met({r.source.node for r in voters}):
+        return
+    by_cluster: dict[str, list[Report]] = {}
+    for report in voters:
+        by_cluster.setdefault(report.source.cluster, []).append(report)
+    led = {name for name, local in by_cluster.items() if any(report.figures.has_leader for report in local)}
+    if led and not 1 < count_seen(voters) < len(voters):
+        return  # the followers of a new leader learn of it seconds later
+    if not led and any(consensus.quorum.is_met({r.source.node for r in local}) for local in by_cluster.values()):
+        return  # these would need no other cluster
+    peers = list_peer_reports(states, consensus.channel)
+    connected = {report.source.cluster for report in peers if count_seen([report]) >= len(peers)}
+    for first, second in product(by_cluster.keys() - led, led or by_cluster):
+        if first != second and not {first, second} <= connected:
+            yield first, second

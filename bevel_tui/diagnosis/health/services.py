@@ -1,0 +1,185 @@
+"""The last links of the path: whether a ledger has its quorum, and whether an organization reaches enough endorsers.
+
+Each quorum is counted twice: with the nodes that surely work, and with all that may work. If the first count is enough, the
+answer is yes. If not even the second is, it is no. Everything between is unknown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from bevel_tui.diagnosis.health.model import Direction, Verdict, describe_failures, join_names, name_nodes, rank_verdict
+from bevel_tui.diagnosis.health.partitions import (
+    LATENESS,
+    Report,
+    count_seen,
+    describe_cuts,
+    list_missed,
+    list_peer_reports,
+    list_reports,
+    read_block_age,
+)
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.records.snapshot import Snapshot
+
+YES = Verdict("yes")
+
+
+class ServiceJudge:
+    """Judges the services of one network."""
+
+    def __init__(
+        self, snapshot: Snapshot, shape: LedgerShape, states: Sequence[NodeState], cuts: frozenset[Direction]
+    ) -> None:
+        self._snapshot, self._shape, self._states, self._cuts = snapshot, shape, states, cuts
+        self._by_node = {state.node: state for state in states}
+        self._ready = {state.node for state in states if state.state == "ready"}
+        self._possible = {state.node for state in states if state.state != "down"}
+        self._consensus = {service.channel: service for service in shape.services if service.kind == "consensus"}
+
+    def list_services(self) -> list[Service]:
+        """The services that a transaction needs. A contract whose servers are not installed does not exist yet."""
+        services = []
+        for service in self._shape.services:
+            servers = {state.state for state in self.list_states(service) if state.node.role == "chaincode"}
+            if service.kind != "access" and not ("absent" in servers and servers <= {"absent", "unseen"}):
+                services.append(service)
+        return services
+
+    def list_states(self, service: Service) -> list[NodeState]:
+        """The nodes that count for a service."""
+        return [self._by_node[node] for node in dict.fromkeys(service.quorum.list_nodes())]
+
+    def judge_service(self, service: Service) -> Verdict:
+        """Whether the service works for any organization."""
+        if not service.quorum.is_met(self._possible):
+            down = [state for state in self.list_states(service) if state.state == "down"]
+            subject = f"{service.name} lacks {'endorsers' if service.kind == 'endorsement' else 'its quorum'}"
+            return Verdict("no", f"{describe_failures(down)}, so {subject}", tuple(down))
+        if service.kind == "consensus":
+            return self._judge_consensus(service)
+        senders = {state.node.organization: state.cluster for state in self._list_peers(service)}
+        verdicts = [self.judge_sender(service, *sender) for sender in senders.items()]
+        without_peers = Verdict("unknown", f"channel {service.channel} has no peer")
+        return max(verdicts, key=rank_verdict, default=without_peers)
+
+    def judge_sender(self, service: Service, organization: str, cluster: str) -> Verdict:
+        """Whether a service that works also does so for one organization. Yes if the organization does not use it."""
+        reachable = self._list_reachable(cluster)
+        own_cuts = [cut for cut in self._cuts if cluster in cut]
+        if service.kind == "consensus":
+            is_cut_off = not service.channel and own_cuts and not service.quorum.is_met(reachable)
+            return Verdict("no", describe_cuts(own_cuts)) if is_cut_off else YES
+        peers = [state.node for state in self._list_peers(service)]
+        if all(peer.organization != organization for peer in peers):
+            return YES
+        consensus = self._consensus.get(service.channel)
+        if own_cuts and not (
+            service.quorum.is_met(reachable) and (not consensus or consensus.quorum.is_met(reachable))
+        ):
+            return Verdict("no", describe_cuts(own_cuts))
+        reports = list_peer_reports(self._states, service.channel)
+        own = [report for report in reports if report.source.node.organization == organization]
+        if list_missed(own, [report.source for report in reports if report not in own]):
+            reachable = {node for node in reachable if node.organization == organization}
+            if not service.quorum.is_met(reachable):
+                return Verdict("no", f"{service.name} lacks endorsers: its peers do not see each other")
+        sure = self._list_sure(own, reports, [peer for peer in peers if peer in self._list_reachable(cluster)])
+        if own and service.quorum.is_met(reachable & sure):
+            doubt = self._find_doubt(service, cluster, sees_all_peers=count_seen(own) >= len(peers))
+            return Verdict("unknown", doubt) if doubt else YES
+        known = {report.source.node for report in reports} | (self._ready - set(peers))
+        return self._doubt(service, known, f"not all peers of channel {service.channel} see each other")
+
+    def has_grown_rounds(self, service: Service) -> bool:
+        """Whether a quorum of voters answers, sees each other and has the same blocks. Ask this about a chain that has stopped."""
+        voters = [report for report in list_reports(self.list_states(service), "") if report.source.is_working]
+        connected = [report for report in voters if count_seen([report]) >= service.quorum.needed]
+        return (
+            self._shape.has_round_timers
+            and not self._cuts
+            and service.quorum.is_met({report.source.node for report in connected})
+            and len({report.figures.height for report in connected}) == 1
+            and bool(connected[0].figures.height)  # a chain without any block has never had a quorum
+        )
+
+    def _list_peers(self, service: Service) -> list[NodeState]:
+        """The peers of a contract's channel that may work."""
+        peers = {report.source.node: report.source for report in list_peer_reports(self._states, service.channel)}
+        peers |= {s.node: s for s in self.list_states(service) if s.node.role == "peer" and s.state != "down"}
+        return list(peers.values())
+
+    def _list_reachable(self, cluster: str) -> set[LedgerNode]:
+        """The nodes that may work, and to which the pods of a cluster can connect."""
+        return {node for node in self._possible if (cluster, self._by_node[node].cluster) not in self._cuts}
+
+    def _doubt(self, service: Service, known: Iterable[LedgerNode], otherwise: str) -> Verdict:
+        known = set(known)
+        states = [state for state in self.list_states(service) if state.state != "down"]
+        unknown = [state for state in states if state.node not in known or state.unasked]
+        # the ledger may not count on these yet, as after a failed join
+        if absent := [state for state in unknown if state.state == "absent"]:
+            return Verdict("unknown", f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed")
+        return Verdict("unknown", describe_unasked(unknown) if unknown else otherwise)
+
+    def _judge_consensus(self, service: Service) -> Verdict:
+        metrics, voters = self._shape.metrics, self.list_states(service)
+        if metrics is None:
+            return YES if service.quorum.is_met(self._ready) else self._doubt(service, self._ready, "")
+        if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in voters):
+            return Verdict("no", describe_cuts(self._cuts))
+        reports = list_reports(self._states if metrics.block_period else voters, service.channel)
+        if any(report.figures.has_leader for report in reports):
+            return YES
+        ages = [age for report in reports if (age := read_block_age(self._snapshot, report)) is not None]
+        if ages and min(ages) <= metrics.longest_pause + LATENESS:
+            return YES
+        stalled = {report.source.node for report in reports if report.is_settled}
+        if ages and len(stalled) == len(reports):
+            return Verdict("no", f"its newest block is {_format_age(min(ages))} old")
+        if not ages and not service.quorum.is_met(self._possible - stalled):
+            return Verdict("no", f"{service.name} has no leader")
+        return self._doubt(service, (report.source.node for report in reports), "its nodes have just started")
+
+    def _list_sure(self, own: Sequence[Report], reports: Sequence[Report], peers: list[LedgerNode]) -> set[LedgerNode]:
+        """The servers that answer, and the peers of which an organization surely sees one for each of their organizations."""
+        missed_count = len(peers) - count_seen(own)
+        sure = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}
+        if missed_count <= 0:
+            sure |= set(peers)
+        for report in reports:
+            siblings = [other for other in reports if other.figures.organization == report.figures.organization]
+            if len(siblings) > missed_count:
+                sure.add(report.source.node)
+        return {node for node in sure if not self._by_node[node].unasked}
+
+    def _find_doubt(self, service: Service, cluster: str, *, sees_all_peers: bool) -> str:
+        """What else could stop a transaction that peers in a cluster have endorsed. Empty if nothing."""
+        if self._shape.metrics is not None and service.contract in self._shape.metrics.foreign_contracts:
+            return f"the server of {service.name} is not part of the network"
+        reports = list_reports(self._states, service.channel)
+        leading = {report.source.cluster for report in reports if report.figures.has_leader}
+        reached = {cluster}
+        if sees_all_peers:
+            reached |= {report.source.cluster for report in list_peer_reports(self._states, service.channel)}
+        paths = [check for check in self._snapshot.checks if (check.id, check.vantage) == ("cluster-path", cluster)]
+        reached |= {check.cluster for check in paths if check.status == "ok"}
+        # gossip also uses connections that the other side has opened, so a pod's own test counts more
+        if failed := sorted({check.cluster for check in paths if check.status == "failed"} & (leading - {cluster})):
+            return f"a pod in {cluster} has failed to reach {join_names(failed)}"
+        if not leading or leading & reached:
+            return ""
+        return f"only bevel-tui check can test whether the peers in {cluster} reach the orderers in {join_names(sorted(leading))}"
+
+
+def describe_unasked(states: Sequence[NodeState]) -> str:
+    """A clause about nodes that could not be asked, with the first reason."""
+    reason = next((one.detail for state in states for one in state.answers if one.state == "unasked"), "")
+    return f"{name_nodes(states)} could not be asked{f' ({reason})' if reason else ''}"
+
+
+def _format_age(seconds: float) -> str:
+    if seconds < 120:
+        return f"{seconds:.0f} s"
+    return f"{seconds / 60:.0f} minutes" if seconds < 7200 else f"{seconds / 3600:.0f} hours"
