@@ -1,59 +1,95 @@
-"""A firewall between two simulated clusters, as the commands that only read see it."""
+"""Faults on the path of a transaction in simulated clusters, as the commands that only read see them."""
 
 from __future__ import annotations
 
 import asyncio
+from contextlib import asynccontextmanager
 
 import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.sandbox.practice import set_partition
+from bevel_tui.network.save import dump
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
+from bevel_tui.platforms.fabric.simulated.written_blocks import add_block
+from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from bevel_tui.watch.checks import read_metrics
+from bevel_tui.watch.checks import ask_nodes_once
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
-
-
-async def wait_for_links(watching, *, is_broken):
-    async with asyncio.timeout(60):
-        while True:
-            await read_metrics(watching, set())
-            snapshot = watching.now()
-            if bool((verdict := judge_health(snapshot, snapshot.networks[0])).broken_links) == is_broken:
-                return verdict
-            await asyncio.sleep(0.5)
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
 
-# all validators of the Besu preset are in one cluster
-@pytest.mark.parametrize(("preset", "answer"), [("fabric-two-clusters", "no"), ("besu-two-clusters", "yes")])
-async def test_a_partition_is_one_root_cause_until_it_heals(preset, answer, tmp_path):
-    network = api.load(preset)
+@asynccontextmanager
+async def deploy_and_watch(network, tmp_path):
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     async with serve(specs, speed=30, state_dir=tmp_path) as running:
-        kubeconfig = str(running.kubeconfig)
-        options = RunOptions(kubeconfig=kubeconfig, journal=False, timeout=200)
+        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, timeout=300)
         events = [event async for event in api.deploy(network, options)]
         assert events[-1].outcome == "ok", events[-1].error
-
-        async def check_ledger():
-            results = [event.result async for event in api.check(network, options) if event.type == "check-done"]
-            return next(result for result in results if result.id == "ledger-works")
-
-        async with api.watch([network], kubeconfig=kubeconfig) as watching:
+        assert (find_line(events).status, find_line(events).facts["answer"]) == ("ok", "yes"), find_line(events)
+        async with api.watch([network], kubeconfig=options.kubeconfig) as watching:
             await watching.probe()
-            healthy = watching.now()
-            assert judge_health(healthy, healthy.networks[0]).answer == "yes"
-            assert api.diagnose(healthy).findings == ()
-            assert all(figures.height is not None and figures.peers for figures in healthy.ledgers)
+            assert api.diagnose(watching.now()).findings == ()
+            assert all(figures.height is not None and figures.peers for figures in watching.now().ledgers)
+            yield running.conductor.world, watching, options
 
-            await set_partition(kubeconfig, is_cut=True)
-            assert (await wait_for_links(watching, is_broken=True)).answer == answer
-            line, _ = await asyncio.gather(check_ledger(), watching.probe())
-            assert (line.status, line.facts["answer"]) == ("failed", answer)
-            (root,) = api.diagnose(watching.now()).roots
-            assert root.code == "NET-PARTITION" and "east and west" in root.cause
 
-            await set_partition(kubeconfig, is_cut=False)
-            assert (await wait_for_links(watching, is_broken=False)).answer == "yes"
+def find_line(events):
+    return next(event.result for event in events if event.type == "check-done" and event.result.id == "ledger-works")
+
+
+@asynccontextmanager
+async def strike(world, watching, fault, after=lambda: None):
+    """Yield the health and the root causes once the nodes show the fault, and wait for silence after its end."""
+
+    async def wait_until(*, is_broken):
+        async with asyncio.timeout(90):
+            while True:
+                health = await ask_nodes_once(watching, watching.now().networks[0].name)
+                if bool(health.cuts or health.broken_links) if is_broken else not health.reason:
+                    return health
+                await asyncio.sleep(0.5)
+
+    heal = await activate_fault(world, {}, fault)
+    await asyncio.sleep(0.5)
+    after()
+    yield await wait_until(is_broken=True), api.diagnose(watching.now()).roots
+    await heal()
+    await wait_until(is_broken=False)
+
+
+async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
+    preset = tmp_path / "network.yaml"
+    chaincode = "  chaincodes: [{name: assets, external: {image: example.test/assets:1}}]\n"
+    preset.write_text(dump(api.load("fabric-two-clusters")).replace("  type: fabric\n", f"  type: fabric\n{chaincode}"))
+    network = api.load(str(preset))
+    async with deploy_and_watch(network, tmp_path / "state") as (world, watching, options):
+        async with strike(world, watching, "hung:carrier-net/cc-*") as (health, (root,)):
+            assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
+            line = find_line([event async for event in api.check(network, options)])
+            assert (line.status, line.summary) == ("failed", health.sentence)
+
+        async with strike(world, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
+            assert health.sentence == "takes transactions, but CouchDB of peer1 of supplychain does not answer"
+
+        def commit_block():
+            (channel,) = world.ledger(Ledgers).channels.values()
+            add_block(world, channel, channel.blocks[-1].transaction)
+
+        async with strike(world, watching, "one-way:*west", commit_block) as (health, (root,)):
+            assert health.sentence == "takes transactions, but not from carrier: cluster west cannot reach east"
+            assert root.code == "NET-PARTITION"
+
+        async with strike(world, watching, "partition") as (health, (root,)):
+            assert (health.answer, root.code) == ("no", "NET-PARTITION")
+
+
+async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
+    async with deploy_and_watch(api.load("besu-two-clusters"), tmp_path) as (world, watching, _):
+        async with strike(world, watching, "hung:*validator-[34]-0") as (health, roots):
+            assert health.answer == "no"
+            assert [root.code for root in roots] == ["POD-HUNG"] * 2
+
+        # all validators of the preset are in one cluster
+        async with strike(world, watching, "partition") as (health, (root,)):
+            assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
