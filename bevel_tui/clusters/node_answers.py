@@ -88,7 +88,8 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
     shape = read_shape(network.document)
     if shape is None or shape.metrics is None:
         return NodeAnswers()
-    asker = _Asker(network.name, shape.metrics, clients, shape.timeout)
+    seconds = shape.network.probe.timeout
+    asker = _Asker(network.name, shape.metrics, clients, seconds)
     states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
     questions = [(state, program) for state in states for program in state.programs]
     tasks = [asyncio.ensure_future(asker.ask(state, program)) for state, program in questions]
@@ -103,9 +104,7 @@ async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
     # if even the answers of a cluster were slow, the silence of another program there says nothing about that program
-    slow = {
-        state.cluster for (state, _), reply in zip(questions, replies, strict=True) if reply.seconds > shape.timeout / 2
-    }
+    slow = {state.cluster for (state, _), reply in zip(questions, replies, strict=True) if reply.seconds > seconds / 2}
     answers = []
     for (state, program), reply in zip(questions, replies, strict=True):
         is_doubtful = reply.state == "silent" and state.cluster in slow

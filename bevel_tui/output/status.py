@@ -6,10 +6,13 @@ import dataclasses
 import json
 
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.node_losses import list_node_losses
 from bevel_tui.output.checks import describe_ledgers, ledger_line
 from bevel_tui.output.text_stream import Paper
+from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.state_labels import few, glyph, plural, style, word
@@ -47,6 +50,8 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot
     errors = sum(finding.severity == "error" for finding in diagnosis.roots)
     warnings = sum(finding.severity == "warning" for finding in diagnosis.roots)
     paper.line("")
+    for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
+        paper.line(advisories)
     for network_name, corrections in _list_corrections(snapshot).items():
         names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
         paper.line(
@@ -61,7 +66,8 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot
 
 
 def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
-    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `fatal_losses`, `corrections`, and the number of `problems`."""
+    """One document: `version`, `state`, `networks`, `clusters` with `organizations`, `ledgers`, `fatal_losses`, `corrections`,
+    `advisories`, and the number of `problems`."""
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": found.state, **dataclasses.asdict(found), "problems": problems}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
@@ -80,7 +86,17 @@ def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
         for network, corrections in _list_corrections(snapshot).items()
         for name, is_security in corrections.items()
     ]
+    document["advisories"] = [
+        {"network": network.name, "name": name}
+        for network in _parse_networks(snapshot)
+        for name in list_advisories(network)
+    ]
     return json.dumps(document, indent=2)
+
+
+def _parse_networks(snapshot: Snapshot) -> list[Network]:
+    """The networks whose presets this version can read."""
+    return [shape.network for facts in snapshot.networks if (shape := read_shape(facts.document))]
 
 
 def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:

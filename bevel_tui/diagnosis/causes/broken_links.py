@@ -75,6 +75,11 @@ def link_by_health(needs: Needs, findings: Mapping[str, Finding], outages: Itera
             # a link that the ledger can do without does not explain a log that has consequences of its own
             if is_loose and _is_complaint(finding) and (is_outage or finding.id not in explaining):
                 _set_cause(linked, finding, cause)
+            elif is_outage and finding.kind == "Ledger" and _is_complaint(finding) and finding.id != root.id:
+                # every node lacks the same blocks, and none of them is the cause for another
+                earlier = linked.get(finding.caused_by or "")
+                if earlier is not None and _is_complaint(earlier) and _belongs_to(network, finding):
+                    _set_cause(linked, finding, cause)
     return linked
 
 

@@ -80,7 +80,11 @@ def add_other_logs(needs: Needs, findings: Sequence[Finding], unreported_logs: I
         logs_by_cluster.setdefault(log.cluster, []).append(log)
     for finding in findings:
         is_guess = finding.caused_by is None and (finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"})
-        if is_guess and finding.code != "NET-PARTITION" and (logs := logs_by_cluster.pop(finding.cluster, None)):
+        if (
+            is_guess
+            and finding.code not in {"NET-PARTITION", "LEDGER-ROUNDS"}
+            and (logs := logs_by_cluster.pop(finding.cluster, None))
+        ):
             problems = [each for each in findings if finding.id in {each.id, each.caused_by}]
             yield _quote_logs(finding, [log for log in logs if _is_worth_quoting(needs, log, problems)])
         else:

@@ -21,6 +21,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.network import Network
 from bevel_tui.records.objects import (
     Object,
     find_condition,
@@ -49,15 +50,12 @@ State = Literal["ready", "down", "absent", "unseen"]
 
 @dataclass(frozen=True, slots=True)
 class LedgerShape:
-    """What the preset says about a ledger. `metrics` is None if only the pods of its nodes can be judged.
-
-    `timeout` is the seconds that a program has for its answer.
-    """
+    """What the preset says about a ledger. `metrics` is None if only the pods of its nodes can be judged."""
 
     nodes: tuple[LedgerNode, ...]
     services: tuple[Service, ...]
     metrics: NodeMetrics | None
-    timeout: float
+    network: Network
     has_round_timers: bool
 
 
@@ -106,7 +104,7 @@ def read_shape(document: str) -> LedgerShape | None:
         return None
     checks = platform(network.platform.type).checks()
     nodes, services = list_ledger_nodes(network), list_services(network)
-    return LedgerShape(nodes, services, checks.node_metrics(network), network.probe.timeout, bool(checks.round_timers))
+    return LedgerShape(nodes, services, checks.node_metrics(network), network, bool(checks.round_timers))
 
 
 def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeState]:
