@@ -1,170 +1,166 @@
-"""Reads release records and live objects in parallel, before any decision.
+"""`observe`: the one reading of the clusters before a decision. It never writes.
 
-If a cluster does not respond here, the run ends with exit code 3. Nothing has been changed at this point.
+The first round asks all clusters at once for what nearly every decision needs. What else a command needs depends on these
+answers, and only the rules know it. So each further round reads, again in parallel, the questions that the rules name.
+A failed read is an answer too: it only ends the command if a rule needs it.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from dataclasses import dataclass, field
-from typing import Any
+import time
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Any, TypeVar
 
+from bevel_tui.clusters.cached_cluster import CachedCluster, StoredRecord, list_applications
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.interfaces import Cluster, Objects
-from bevel_tui.clusters.object_watches import drop_unused_fields
-from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.clusters.state import inventory
-from bevel_tui.helm.argocd_applications import API, KIND
+from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.state import received_bundles
 from bevel_tui.helm.release_records import unpacked
 from bevel_tui.kube.client import ApiError
-from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.running import cluster_identities, stored_records
+from bevel_tui.plan.running.questions import BundleReports, ImportedBundles, ReleaseValues
+from bevel_tui.plan.running.running import (
+    Forbidden,
+    NoAnswer,
+    NotObserved,
+    ObjectList,
+    ObservedCluster,
+    OneObject,
+    Question,
+    Running,
+    UnknownKind,
+)
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import HOME, STOPPED
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
+from bevel_tui.records.release_revision import HELM_RECORDS
 from bevel_tui.records.steps import ObjectRef
 
+__all__ = ["CachedCluster", "StoredRecord", "list_applications"]
+
+T = TypeVar("T")
+#: by the type of a question, the function that answers it. It may raise BevelError and ApiError
+Readers = Mapping[type, Callable[[Any], Awaitable[Any]]]
 #: maximum number of parallel requests per cluster
 _AT_ONCE = 8
+_ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
 
 
-@dataclass(frozen=True, slots=True)
-class StoredRecord:
-    """A record of Helm with its place. `content` is the Secret or ConfigMap; it may contain passwords."""
+async def observe(
+    network: Network, clusters: Mapping[str, Access], command: Command, readers: Readers | None = None
+) -> Running:
+    """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
+    running = await _read(
+        _list_first_questions(network, clusters, command), begin_observation(network, clusters), clusters, {}
+    )
+    return await observe_for(lambda known: decide(network, known, command), running, clusters, readers)
 
-    kind: str
-    namespace: str
-    content: dict[str, Any] = field(repr=False)
+
+def begin_observation(network: Network, clusters: Mapping[str, Access]) -> Running:
+    """Return a value without answers."""
+    listed = {cluster.name for cluster in network.clusters}
+    observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
+    return Running(network.name, observed, time=time.time())
 
 
-class CachedCluster:
-    """The state of one cluster, read on demand and cached. This class never writes.
-
-    Methods raise BevelError(CLUSTER_UNREACHABLE or ACCESS_DENIED).
-    """
-
-    def __init__(self, client: Cluster) -> None:
-        self._client = client
-        self._limit = asyncio.Semaphore(_AT_ONCE)
-        self._records: dict[str, asyncio.Task[dict[str, tuple[Record, ...]]]] = {}
-        self._lists: dict[tuple[str, str, str], asyncio.Task[dict[str, dict[str, Any]]]] = {}
-        self._objects: dict[ObjectRef, asyncio.Task[dict[str, Any] | None]] = {}
-        self._applications: asyncio.Task[Objects] | None = None
-        self._everywhere: dict[tuple[str, str, str | None], asyncio.Task[Objects]] = {}
-
-    async def records(self, namespace: str, release: str) -> tuple[Record, ...]:
-        """Return all revisions of a release, oldest first."""
-        if namespace not in self._records:
-            self._records[namespace] = asyncio.create_task(self._read_records(namespace))
-        return (await self._records[namespace]).get(release, ())
-
-    async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
-        """Return one object, values included."""
-        if ref not in self._objects:
-            self._objects[ref] = asyncio.create_task(self._read_object(ref))
-        return await self._objects[ref]
-
-    async def find(self, ref: ObjectRef) -> dict[str, Any] | None:
-        """Return one object without the values of Secrets and ConfigMaps.
-
-        Namespaced objects are read with one list per kind.
-        """
-        if ref.namespace is None:
-            return await self.get(ref)
-        key = (ref.api_version, ref.kind, ref.namespace)
-        if key not in self._lists:
-            self._lists[key] = asyncio.create_task(self._read_list(*key))
-        return (await self._lists[key]).get(ref.name)
-
-    async def applications(self) -> Objects:
-        """Argo CD's Applications; none where it does not run, or where they may not be read."""
-        if self._applications is None:
-            self._applications = asyncio.create_task(list_applications(self._client))
-        return await self._applications
-
-    async def inventory(self, network: str) -> Network | None:
-        """Return the network that bevel-tui has applied to this cluster. None if there is none, or if it is unreadable."""
-        stored = await self.get(inventory.ref(network))
-        text = ((stored or {}).get("data") or {}).get(inventory.NETWORK_KEY)
+async def observe_for(
+    rule: Callable[[Running], object], running: Running, clusters: Mapping[str, Access], readers: Readers | None = None
+) -> Running:
+    """Return `running` with every answer that a pure rule needs, until it returns or raises BevelError."""
+    while True:
         try:
-            return (
-                None
-                if text is None
-                else await asyncio.to_thread(parse_stored, text, source=f"the inventory of {network}")
+            with contextlib.suppress(BevelError):
+                rule(running)
+        except NotObserved as missing:
+            running = await _read(missing.questions, running, clusters, readers or {})
+        else:
+            return running
+
+
+async def evaluate(
+    rule: Callable[[Running], T], running: Running, clusters: Mapping[str, Access], readers: Readers | None = None
+) -> T:
+    """Observe what a pure rule needs beyond `running`, and return its result. Raises BevelError."""
+    while True:
+        try:
+            return rule(running)
+        except NotObserved as missing:
+            running = await _read(missing.questions, running, clusters, readers or {})
+
+
+def _list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
+    for name in clusters:
+        yield OneObject(name, cluster_identities.SYSTEM)
+        yield OneObject(name, stored_records.inventory_ref(network.name))
+        yield OneObject(name, stored_records.founding_ref(network.name))
+        if command.plan is None:
+            yield ObjectList(name, "v1", "ConfigMap", HOME)
+            yield ObjectList(name, "storage.k8s.io/v1", "StorageClass")
+    for organization in network.organizations if command.name in {"deploy", "destroy", "check"} else ():
+        cluster, namespace = organization.cluster, namespace_of(network, organization)
+        if organization.managed and cluster in clusters:
+            yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
+            yield ObjectList(cluster, "v1", "Secret", namespace, labels=HELM_RECORDS)
+            yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
+            yield ObjectList(cluster, "v1", "PersistentVolumeClaim", namespace)
+            if command.name != "destroy":
+                yield ObjectList(cluster, "apps/v1", "StatefulSet", namespace, labels=STOPPED)
+
+
+def _describe_cluster(access: Access, *, is_former: bool) -> ObservedCluster:
+    kubeconfig = str(access.kubeconfig) if access.kubeconfig else None
+    return ObservedCluster(access.context, kubeconfig, access.simulation is not None, is_former)
+
+
+async def _read(
+    questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, Access], readers: Readers
+) -> Running:
+    """Return `running` with the answers to these questions, and with the clusters that a reader has connected."""
+    limits = {name: asyncio.Semaphore(_AT_ONCE) for name in clusters}
+    known_clusters = set(clusters)
+
+    async def ask(question: Question[Any]) -> Any:
+        cluster = getattr(question, "cluster", "")
+        try:
+            async with limits.get(cluster) or contextlib.nullcontext():
+                reader = readers.get(type(question))
+                return await (reader(question) if reader is not None else _ask_kubernetes(question, clusters))
+        except ApiError as error:
+            described = cluster_error(clusters[cluster].client if cluster in clusters else None, error)
+            return _ERRORS.get(error.status, NoAnswer)(described.code, described.message, remedy=described.remedy)
+        except BevelError as error:
+            return error
+
+    asked = list(dict.fromkeys(questions))
+    answers = dict(zip(asked, await gather_all(map(ask, asked)), strict=True))
+    connected = {
+        name: _describe_cluster(clusters[name], is_former=True) for name in sorted(clusters.keys() - known_clusters)
+    }
+    return replace(running, clusters={**running.clusters, **connected}, answers={**running.answers, **answers})
+
+
+async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Access]) -> Any:
+    match question:
+        case OneObject(cluster, ref):
+            return await clusters[cluster].client.get(ref)
+        case ObjectList(cluster, api_version, kind, namespace, labels, fields):
+            return tuple(
+                await clusters[cluster].client.list(api_version, kind, namespace, labels=labels, fields=fields)
             )
-        except BevelError:  # of a newer version
-            return None
-
-    async def everywhere(self, api_version: str, kind: str, labels: str | None = None) -> Objects:
-        """Return the objects of a kind in all namespaces; none if the user may not list them or the kind does not exist."""
-        key = (api_version, kind, labels)
-        if key not in self._everywhere:
-            self._everywhere[key] = asyncio.create_task(self._list_everywhere(*key))
-        return await self._everywhere[key]
-
-    async def stored_elsewhere(self, namespace: str, release: str) -> StoredRecord | None:
-        """Return the newest record of a release that Helm does not keep in a Secret of the release's namespace.
-
-        Flux keeps it in the namespace of the HelmRelease (``storageNamespace``), and ``HELM_DRIVER=configmap`` in a
-        ConfigMap. Only the record itself says which namespace its release has. None if there is none, or if the user
-        may not list these objects in all namespaces.
-        """
-        labels = f"owner=helm,name={release}"
-        stored = [*await self.everywhere("v1", "Secret", labels), *await self.everywhere("v1", "ConfigMap", labels)]
-        versioned_records: list[tuple[int, StoredRecord]] = []
-        for stored_object in stored:
-            place = str(stored_object["metadata"].get("namespace"))
-            if stored_object["kind"] == "Secret" and place == namespace:
-                continue
+        case ReleaseValues(cluster, namespace, secret):
+            record = await clusters[cluster].client.get(ObjectRef("v1", "Secret", secret, namespace))
             with contextlib.suppress(ValueError):
-                record = await asyncio.to_thread(unpacked, stored_object)
-                if record.get("namespace") == namespace:
-                    versioned_records.append(
-                        (int(record.get("version") or 0), StoredRecord(stored_object["kind"], place, stored_object))
-                    )
-        return max(versioned_records, key=lambda entry: entry[0])[1] if versioned_records else None
-
-    async def _list_everywhere(self, api_version: str, kind: str, labels: str | None) -> Objects:
-        async with self._limit:
-            try:
-                return await self._client.list(api_version, kind, labels=labels)
-            except ApiError as error:
-                if error.status in (403, 404):
-                    return []
-                raise cluster_error(self._client, error) from None
-
-    async def _read_records(self, namespace: str) -> dict[str, tuple[Record, ...]]:
-        async with self._limit:
-            try:
-                return await release_records(self._client, namespace)
-            except ApiError as error:
-                raise cluster_error(self._client, error) from None
-
-    async def _read_object(self, ref: ObjectRef) -> dict[str, Any] | None:
-        async with self._limit:
-            try:
-                return await self._client.get(ref)
-            except ApiError as error:
-                raise cluster_error(self._client, error) from None
-
-    async def _read_list(self, api_version: str, kind: str, namespace: str) -> dict[str, dict[str, Any]]:
-        fields = WITHOUT_HELM_RECORDS if kind == "Secret" else None
-        async with self._limit:
-            try:
-                items = await self._client.list(api_version, kind, namespace, fields=fields)
-            except ApiError as error:
-                if error.status == 404:  # the kind does not exist (no CRD)
-                    return {}
-                raise cluster_error(self._client, error) from None
-        return {obj["metadata"]["name"]: drop_unused_fields(obj) for obj in items}
-
-
-async def list_applications(client: Cluster) -> Objects:
-    """Argo CD's Applications of a cluster; none where it does not run, or where they may not be read. Raises ApiError."""
-    try:
-        return await client.list(API, KIND)
-    except ApiError as error:
-        if error.status in (403, 404):
-            return []
-        raise
+                return dict(unpacked(record or {}).get("config") or {})
+            return {}
+        case ImportedBundles(network):
+            received = await received_bundles.read((access.client for access in clusters.values()), network)
+            return BundleReports(frozenset(received.done), received.memory[1])
+    raise LookupError(f"no reader answers {question}")

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import re
-
 from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.plan.running.volume_marks import is_claim_of
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+__all__ = ["claims_of", "has_existing_data", "is_claim_of"]
 
 
 async def claims_of(client: Cluster, step: ReleaseStep) -> tuple[ObjectRef, ...]:
@@ -20,11 +21,6 @@ async def claims_of(client: Cluster, step: ReleaseStep) -> tuple[ObjectRef, ...]
         for name in names
         if any(is_claim_of(name, stateful_set) for stateful_set in sets)
     )
-
-
-def is_claim_of(claim: str, stateful_set: str) -> bool:
-    """Whether Kubernetes would give this name to a claim of the StatefulSet."""
-    return re.fullmatch(rf".+-{re.escape(stateful_set)}-\d+", claim) is not None
 
 
 async def has_existing_data(client: Cluster, step: ReleaseStep) -> bool:

@@ -7,7 +7,7 @@ channel's genesis block, the p2p port in an enode. `Past` contains these for the
 from __future__ import annotations
 
 import json
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -20,6 +20,8 @@ from bevel_tui.platforms.common.permanent_facts import Installed, Stage
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import nodes, p2p_range
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.objects import Object
+from bevel_tui.records.steps import ObjectRef
 
 TakenPorts = Mapping[str, Iterable[int]]
 
@@ -62,6 +64,13 @@ class Past(permanent_facts.Past):
         past = replace(self, stage=stage, completed=None if stage == "complete" else self.completed)
         history = platform(self.founding.platform.type).history()
         return replace(past, ledger=history.settle(past, releases)) if history else past
+
+    def observe(self, wanted: Network, now: float, read: Callable[[str, ObjectRef], Object | None]) -> Past:
+        """The past with what the platform must see in the clusters on its way to `wanted`. `now` is Unix time."""
+        observe_ledger = getattr(platform(self.founding.platform.type).history(), "observe", None)
+        if observe_ledger is None or wanted.platform.type != self.founding.platform.type:
+            return self
+        return replace(self, ledger=observe_ledger(self, wanted, now, read))
 
     def _as_joined(self, organization: Organization) -> Organization:
         """The organization as it was when it joined. If it has moved since, its nodes joined anew in the new place."""

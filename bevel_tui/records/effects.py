@@ -6,7 +6,9 @@ very facts by which the program decides.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass, field, replace
+from enum import Flag, auto
 from typing import Literal
 
 #: The gate refuses these without consent. ``found``: the whole ledger is created again; ``move``: the organization's
@@ -31,30 +33,104 @@ USER_STAYS = "user-stays-valid"
 OTHERS_STAY = "others-stay"
 
 
+#: Actions that follow from what the clusters hold. They block every preset, so all commands report them
+StateAction = Literal[
+    "use-genesis",
+    "use-unfinished",
+    "rename-cluster",
+    "use-cluster",
+    "use-data",
+    "create-keys",
+    "replace-key",
+    "begin-ledger",
+]
+#: what an effect does that cannot be undone; the gate has rows for each
+Action = (
+    StateAction
+    | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
+    | Literal["import-bundle", "restore"]
+)
+
+
+class Fact(Flag):
+    """What the clusters show about an effect, and decides which row of the gate applies."""
+
+    NONE = 0
+    #: a remaining ledger contains the address of the objects, or the certificates of the keys
+    IN_LEDGER = auto()
+    #: the ledger goes on without the organization, which is in its genesis
+    DISPENSABLE = auto()
+    #: the others can also remove its certificates
+    REMOVABLE = auto()
+    #: the ledger lists the organization's nodes by name, and refuses them with other keys
+    LISTED = auto()
+    #: likewise for its legal name
+    NAME_TAKEN = auto()
+    #: HashiCorp Vault may still have the keys
+    IN_VAULT = auto()
+    #: the cluster holds other keys, another genesis or incomplete volumes under the same name
+    OTHER_CONTENT = auto()
+    #: the network's records, or the fingerprints on its objects, describe other keys or other clusters
+    CONTRADICTS_RECORDS = auto()
+    #: bundles of other operators report steps that have used the organization's certificates
+    KNOWN_TO_OTHERS = auto()
+    #: no record says whether the organization was ever deployed
+    LACKS_RECORDS = auto()
+    #: only records tell of the network, and they do not identify any of these clusters
+    PRESUMED = auto()
+
+
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """One thing that happens to the ledger. `name` is the value for ``--allow-destructive``.
+    """One thing that happens to the ledger or to its data. `name` is the value for ``--allow-destructive`` to propose.
 
     `path`, `before` and `after` describe the field of the preset that causes it; all are empty if `reason` says enough.
-    `code` tells programs which effect it is, and `subject` whom it concerns.
+    `code` tells programs which effect it is, and `subject` whom it concerns. The gate judges the remaining fields.
     """
 
-    path: str
-    before: str
-    after: str
-    kind: Kind
-    name: str
-    reason: str
+    path: str = ""
+    before: str = ""
+    after: str = ""
+    kind: Kind = "risk"
+    name: str = ""
+    reason: str = ""
     code: str = ""
     subject: str = ""
+    _: KW_ONLY
+    action: Action = "set-field"
+    #: the ids of the steps that cause it
+    steps: tuple[str, ...] = ()
+    cluster: str = ""
+    namespace: str = ""
+    organization: str = ""
+    #: all values for ``--allow-destructive`` that consent to it
+    consents: frozenset[str] = frozenset()
+    #: another network to which the data belongs, or that shares the objects
+    owner: str = ""
+    #: what else needs the objects, or runs with the keys
+    users: tuple[str, ...] = ()
+    #: a reachable node that is known to have the ledger
+    holder: str = ""
+    facts: Fact = Fact.NONE
+    #: further names and commands for the sentences of the gate
+    words: Mapping[str, str] = field(default_factory=dict, hash=False)
 
     @property
     def is_guarded(self) -> bool:
-        """Whether the gate refuses the effect without consent."""
+        """Whether the gate judges the effect. Others are only announced."""
         return self.kind not in {"warning", "note"}
 
+    def with_facts(self, facts: Mapping[Fact, object]) -> Effect:
+        """A copy that has the facts with a true value, and lacks those with a false one."""
+        result = self.facts
+        for fact, is_true in facts.items():
+            result = result | fact if is_true else result & ~fact
+        return replace(self, facts=result)
+
     def __str__(self) -> str:
-        return f"{self.path}: {self.before} -> {self.after}: {self.reason}" if self.path else self.reason
+        if self.path:
+            return f"{self.path}: {self.before} -> {self.after}: {self.reason}"
+        return self.reason or self.subject
 
 
 def make_effect(code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "") -> Effect:

@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
+from bevel_tui.records.steps import ObjectRef
+
 #: an object, or a part of one, that the code only reads
 Object = Mapping[str, Any]
 #: the field selector that omits the large Secrets in which Helm stores its releases
@@ -124,3 +126,9 @@ def matches_selector(selector: Mapping[str, Any], labels: Mapping[str, str]) -> 
         if not fits:
             return False
     return True
+
+
+def ref_of(obj: Object) -> ObjectRef:
+    """Return the reference of an object given as JSON."""
+    metadata = get_metadata(obj)
+    return ObjectRef(obj["apiVersion"], obj["kind"], metadata.get("name", ""), metadata.get("namespace"))

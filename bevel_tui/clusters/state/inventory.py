@@ -12,25 +12,26 @@ from typing import Any
 import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME, NETWORK, RESTORED, network_labels, object_name
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.readiness import is_being_deleted
+from bevel_tui.plan.running.stored_records import (
+    MATRIX,
+    NETWORK_KEY,
+    OWED,
+    TRANSACTION,
+    inventory_ref,
+    read_backup_time,
+)
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_annotations, get_mutable
+from bevel_tui.records.labels import HOME, NETWORK, RESTORED, network_labels, object_name
+from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.steps import ObjectRef
 
-NETWORK_KEY = "network.yaml"
 #: maximum seconds to wait for the deletion of bevel-tui's namespace
 GONE = 90.0
-#: annotation of an inventory while the checks from inside the clusters are still pending (`interrupted_checks`)
-OWED = "bevel-tui.dev/owed"
-#: its text: only these checks are pending, or also the transaction at the end of a network's first deployment
-MATRIX, TRANSACTION = "matrix", "transaction"
 
-
-def ref(network: str) -> ObjectRef:
-    """Return the reference of a network's inventory."""
-    return ObjectRef("v1", "ConfigMap", object_name(network), HOME)
+ref = inventory_ref
+__all__ = ["MATRIX", "NETWORK_KEY", "OWED", "TRANSACTION", "read_backup_time", "ref"]
 
 
 def document(network: str, text: str, plan: str, cluster: str, *, owed: str | None = None) -> dict[str, Any]:
@@ -72,12 +73,6 @@ async def write(client: Cluster, wanted: dict[str, Any]) -> bool:
 def is_current(record: dict[str, Any] | None, data: dict[str, str]) -> bool:
     """Whether a ConfigMap has this data. A record from a backup is not current, even if its data is equal."""
     return record is not None and record.get("data") == data and not read_backup_time(record)
-
-
-def read_backup_time(record: Object | None) -> str:
-    """Return the time of the backup that a record comes from; empty for a record of a deployment."""
-    annotations = get_annotations(record or {})
-    return str(annotations.get(RESTORED) or "")
 
 
 async def read(client: Cluster, network: str) -> dict[str, str] | None:

@@ -12,8 +12,8 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.clusters.connect_clusters import Connect, close_connections, cluster_error, connect_all, connect_client
@@ -21,73 +21,53 @@ from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME, MANAGED_BY, NETWORK, PART_OF, RESTORED, US, object_name
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import cluster_identities, fingerprints, interrupted_checks, inventory, received_bundles
+from bevel_tui.clusters.state import interrupted_checks, inventory, received_bundles
 from bevel_tui.clusters.state.bundle_file import bundle_error
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.defaults import assume_running, resolve_defaults
 from bevel_tui.network.history import Past, of_data, to_data
-from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
+from bevel_tui.plan.running import cluster_identities, fingerprints
+from bevel_tui.plan.running.stored_records import (
+    LEAVING_KEY,
+    STOPPED_PREFIX,
+    StoredHistory,
+    add_joined,
+    describe_unreadable,
+    find_applied_network,
+    founding_ref,
+    group_records,
+    list_stopped_presets,
+    make_history,
+    recall_fingerprints,
+    recall_network,
+    recall_uids,
+    select_inventory,
+    select_latest,
+)
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.network_record import CREATED, founding_name
-from bevel_tui.records.objects import Object, get_labels, get_mutable, get_name
+from bevel_tui.records.labels import HOME, MANAGED_BY, PART_OF, RESTORED, US
+from bevel_tui.records.network_record import CREATED
+from bevel_tui.records.objects import get_labels, get_mutable
 from bevel_tui.records.steps import ObjectRef
 
-#: key in an inventory while releases are removed that its Network no longer contains; the value is the previous Network
-LEAVING_KEY = "leaving.yaml"
-#: prefix of the entries of a stopped network's last inventory in its founding record
-_STOPPED = "stopped."
-
-
-def ref(network: str) -> ObjectRef:
-    """Return the reference of the ConfigMap."""
-    return ObjectRef("v1", "ConfigMap", founding_name(network), HOME)
-
-
-@dataclass(frozen=True, slots=True)
-class StoredHistory:
-    """The data of a network's two ConfigMaps in one cluster. Empty if a ConfigMap is missing.
-
-    `inventory_backup` and `founding_backup` are the times of the backups that they were restored from (RFC 3339); empty
-    if a deployment wrote them.
-    """
-
-    inventory: Mapping[str, str] = field(default_factory=dict)
-    founding: Mapping[str, str] = field(default_factory=dict)
-    inventory_backup: str = ""
-    founding_backup: str = ""
-
-    @property
-    def kept_inventory(self) -> Mapping[str, str]:
-        """The inventory that `destroy` has kept in the founding record. Empty unless the network is stopped."""
-        return {key.removeprefix(_STOPPED): text for key, text in self.founding.items() if key.startswith(_STOPPED)}
-
-    @property
-    def last_inventory(self) -> Mapping[str, str]:
-        """The inventory of the running or stopped network."""
-        return self.inventory or self.kept_inventory
-
-    def name_cluster(self, uid: str) -> str:
-        """Return the network's name for the cluster with these records and this identity. Empty if they do not tell."""
-        names = {known: name for name, known in cluster_identities.recorded_uids([self.founding]).items()}
-        return self.last_inventory.get("cluster") or names.get(uid, "")
-
-
-def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
-    """Return the records among the ConfigMaps of bevel-tui's namespace in one cluster, by network."""
-    by_name = {get_name(config_map): config_map for config_map in config_maps}
-    names = {labels.get(NETWORK) or labels.get(PART_OF) for labels in map(get_labels, by_name.values())}
-    histories = {
-        name: _make_history(by_name.get(inventory.ref(name).name), by_name.get(founding_name(name)))
-        for name in sorted(filter(None, names))
-    }
-    return {name: each for name, each in histories.items() if inventory.NETWORK_KEY in each.inventory or each.founding}
+ref = founding_ref
+__all__ = [
+    "LEAVING_KEY",
+    "StoredHistory",
+    "group_records",
+    "list_stopped_presets",
+    "recall_fingerprints",
+    "recall_network",
+    "recall_uids",
+    "ref",
+    "select_inventory",
+]
 
 
 async def read(network: str, clusters: Mapping[str, Access]) -> dict[str, StoredHistory]:
@@ -104,15 +84,15 @@ async def recall_past(
     A ledger that was founded stays founded, although its genesis may be lost. `stored` is the result of `read`. Raises
     BevelError if a cluster does not respond or has unreadable data.
     """
-    memories = _select_latest((history.founding, history.founding_backup) for history in stored.values())
-    applied = _find_applied_network(network.name, stored.values())
+    memories = select_latest((history.founding, history.founding_backup) for history in stored.values())
+    applied = find_applied_network(network.name, stored.values())
     if memories:
         try:
             # All clusters get the same data before any change. After an interruption, some have an older version. The
             # missing parts are then determined again, with the same result.
             past = of_data(memories[0], applied)
         except (ValueError, KeyError, TypeError, AttributeError, BevelError) as error:
-            raise _unreadable_error(network.name, error) from None
+            raise describe_unreadable(network.name, error) from None
     elif applied is not None:
         past = await presume_exposure(replace(Past.of(applied), created=None), clusters)
     else:
@@ -121,73 +101,12 @@ async def recall_past(
             return None
         past = known_past
     if applied is None:
-        past = _with_joined(past, network)
+        past = add_joined(past, network)
     created = past.created if past.created is not None else await _presume_created(past, clusters, applied)
     past = replace(past, created=created)
     if founder(past.founding).name in created:
         return past
     return past if await has_genesis(past.founding, clusters) else None
-
-
-def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
-    """Return the preset that was last deployed. Raises BevelError for unreadable records.
-
-    If only founding records are left, it is the first preset, with the organizations that joined later in its clusters.
-    """
-    if text := select_inventory(histories).get(inventory.NETWORK_KEY):
-        return parse_stored(text, source=f"the inventory of {name}")
-    try:
-        past = of_data(_select_latest((history.founding, history.founding_backup) for history in histories)[0])
-    except (ValueError, LookupError, TypeError, AttributeError, BevelError) as error:
-        raise _unreadable_error(name, error) from None
-    return _with_joined(past, past.founding).applied
-
-
-def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, str]:
-    """Return the presets that founding records give, as text by network. Unreadable records are left out."""
-    from bevel_tui.network.save import dump_record
-
-    presets = {}
-    for name, founding in records.items():
-        with contextlib.suppress(BevelError):
-            presets[name] = dump_record(recall_network(name, [StoredHistory(founding=founding)]))
-    return presets
-
-
-def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
-    """Return the inventory that counts among those of a network's clusters, or an empty mapping.
-
-    Those of a running network come first, then those that `destroy` has kept, then those of backups. After an interruption they
-    differ: one that still names the removed parts comes first, then the most frequent one.
-    """
-    records = [(history.inventory, history.inventory_backup) for history in histories]
-    if not any(data and not backup for data, backup in records):
-        records += [(history.kept_inventory, history.founding_backup) for history in histories]
-    inventories = [data for data in _select_latest(records) if data.get(inventory.NETWORK_KEY)]
-    texts = [data[inventory.NETWORK_KEY] for data in inventories]
-
-    def rank(data: Mapping[str, str]) -> tuple[bool, int, str]:
-        return LEAVING_KEY not in data, -texts.count(data[inventory.NETWORK_KEY]), data[inventory.NETWORK_KEY]
-
-    return min(inventories, key=rank, default={})
-
-
-def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, fingerprints.Fingerprint]:
-    """Return the recorded fingerprint of each organization. `stored` is the result of `read`.
-
-    Records from backups do not count, because another organization may have got new keys since.
-    """
-    recorded: dict[str, fingerprints.Fingerprint] = {}
-    for history in stored.values():
-        if not history.founding_backup:
-            recorded = fingerprints.read_recorded(history.founding) | recorded
-    return recorded
-
-
-def recall_uids(stored: Mapping[str, StoredHistory]) -> dict[str, str]:
-    """Return the recorded identity of each cluster. `stored` is the result of `read`."""
-    histories = sorted(stored.values(), key=lambda history: not (history.inventory_backup or history.founding_backup))
-    return cluster_identities.recorded_uids(data for each in histories for data in (each.founding, each.inventory))
 
 
 async def read_other_pasts(client: Cluster, network: str) -> list[Past]:
@@ -196,39 +115,8 @@ async def read_other_pasts(client: Cluster, network: str) -> list[Past]:
     for name, history in group_records(await client.list("v1", "ConfigMap", HOME)).items():
         if name != network and history.founding:
             with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):  # of a newer version
-                pasts.append(of_data(history.founding, _find_applied_network(name, [history])))
+                pasts.append(of_data(history.founding, find_applied_network(name, [history])))
     return pasts
-
-
-def _select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapping[str, str]]:
-    """Return the records that deployments wrote or, if there are none, those of the latest backup.
-
-    Each record comes with the time of its backup. Clusters without a record are left out.
-    """
-    present = [(data, backup) for data, backup in records if data]
-    if all(backup for _, backup in present):
-        latest = max((backup for _, backup in present), default="")
-        return [data for data, backup in present if backup == latest]
-    return [data for data, backup in present if not backup]
-
-
-def _with_joined(past: Past, network: Network) -> Past:
-    """Return the past with the organizations that joined later, if the last inventory is lost or version 0.3 or earlier has
-    deleted it. Only the record of each of them is left, and the preset has their clusters."""
-    present = {organization.name for organization in past.applied.organizations}
-    places = {cluster.name for cluster in past.applied.clusters}
-    added = {cluster.name: cluster for cluster in network.clusters if cluster.name not in places}
-    later = [o for name, o in past.joined.items() if name not in present and o.cluster in places | added.keys()]
-    if not later:
-        return past
-    used = [cluster for name, cluster in added.items() if any(o.cluster == name for o in later)]
-    applied = past.applied.model_copy(
-        update={
-            "organizations": (*past.applied.organizations, *later),
-            "clusters": (*past.applied.clusters, *used),
-        }
-    )
-    return replace(past, applied=applied)
 
 
 async def presume_defaults(network: Network, clusters: Mapping[str, Access]) -> Network:
@@ -253,7 +141,7 @@ def resolve_recorded(network: Network, past: Past | None, stored: Mapping[str, S
     """
     if past is not None:
         return resolve_defaults(network, past.deployed, past.founding)
-    return resolve_defaults(network, _find_applied_network(network.name, stored.values()))
+    return resolve_defaults(network, find_applied_network(network.name, stored.values()))
 
 
 async def presume_exposure(past: Past, clusters: Mapping[str, Access]) -> Past:
@@ -386,31 +274,6 @@ async def read_past(network: Network, options: RunOptions, open_cluster: Connect
         await close_connections(clusters.values())
 
 
-def _find_applied_network(name: str, histories: Collection[StoredHistory]) -> Network | None:
-    """Return the last applied Network.
-
-    After an interrupted removal, this is the one that still contains the removed parts.
-    """
-    data = select_inventory(histories)
-    if not data:
-        return None
-    try:
-        return parse_stored(data.get(LEAVING_KEY) or data[inventory.NETWORK_KEY], source=f"the inventory of {name}")
-    except BevelError as error:
-        raise _unreadable_error(name, error) from None
-
-
-def _unreadable_error(name: str, error: Exception) -> BevelError:
-    details = error.details if isinstance(error, BevelError) else ()
-    return BevelError(
-        Code.STEP_FAILED,
-        f"The recorded state of network {name} cannot be read: {error}",
-        details=details,
-        remedy=f"A newer version of bevel-tui may have written this state. To inspect it, run: kubectl -n {HOME} get configmap {object_name(name)} "
-        f"{ref(name).name} -o yaml",
-    )
-
-
 async def _read_history(access: Access, network: str) -> StoredHistory:
     try:
         return await read_history(access.client, network)
@@ -420,16 +283,7 @@ async def _read_history(access: Access, network: str) -> StoredHistory:
 
 async def read_history(client: Cluster, network: str) -> StoredHistory:
     """Return the stored data of a network in one cluster. Raises ApiError."""
-    return _make_history(await client.get(inventory.ref(network)), await client.get(ref(network)))
-
-
-def _make_history(applied: Object | None, founding: Object | None) -> StoredHistory:
-    return StoredHistory(
-        (applied or {}).get("data") or {},
-        (founding or {}).get("data") or {},
-        inventory.read_backup_time(applied),
-        inventory.read_backup_time(founding),
-    )
+    return make_history(await client.get(inventory.ref(network)), await client.get(ref(network)))
 
 
 async def has_genesis(founding: Network, clusters: Mapping[str, Access]) -> bool:
@@ -506,8 +360,8 @@ async def keep_inventory(access: Access, network: str, data: Mapping[str, str]) 
     record = await access.client.get(ref(network))
     if record is None or not data:
         return
-    facts = {key: text for key, text in record["data"].items() if not key.startswith(_STOPPED)}
-    record["data"] = facts | {_STOPPED + key: text for key, text in {**data, "cluster": access.name}.items()}
+    facts = {key: text for key, text in record["data"].items() if not key.startswith(STOPPED_PREFIX)}
+    record["data"] = facts | {STOPPED_PREFIX + key: text for key, text in {**data, "cluster": access.name}.items()}
     record["metadata"].pop("managedFields", None)
     await access.client.replace(record)
 

@@ -1,0 +1,124 @@
+"""Domains that contain the address of their gateway (`clusters[].domain: auto`).
+
+The ledger keeps its host names for ever, so they are decided once: a domain that the network's record has stays. For a
+new cluster, the present address of the gateway gives the domain.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable
+from ipaddress import IPv4Address
+
+from bevel_tui.kube.readiness import balancer_addresses
+from bevel_tui.network.history import Past
+from bevel_tui.network.model import Network
+from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.running.gateway_service import find_gateway_service
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.records import address_names
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.steps import (
+    AddressStep,
+    DnsStep,
+)
+
+_OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset: clusters[].domain."
+
+
+def find_undecided(plan: Plan) -> tuple[str, ...]:
+    """Return the clusters of a plan whose host names wait for the address of the gateway."""
+    return tuple(
+        step.cluster for step in plan.steps if isinstance(step, DnsStep) and address_names.is_placeholder(step.domain)
+    )
+
+
+def decide_domains(
+    network: Network, plan: Plan, running: Running, past: Past | None, allowed: Container[str] = ()
+) -> Network:
+    """Return the Network with every domain that can be decided now; the same object if none can.
+
+    `allowed` are the names of ``--allow-destructive``. Raises BevelError(GATEWAY_ADDRESS) for a gateway whose address no name
+    can contain.
+    """
+    if past is not None:
+        network = use_recorded_domains(network, (past.founding, past.applied), allowed)
+    with_domain = {step.cluster for step in plan.steps if isinstance(step, DnsStep)} & running.clusters.keys()
+    gateways = [
+        step
+        for step in plan.steps
+        if isinstance(step, AddressStep)
+        and step.cluster in with_domain
+        and address_names.is_placeholder(network.cluster(step.cluster).domain)
+    ]
+    domains = {}
+    for step, service in zip(
+        gateways, apply_to_each(lambda step: find_gateway_service(running, step), gateways), strict=True
+    ):
+        if service is not None and (addresses := balancer_addresses(service)):
+            address = choose_address(step.cluster, addresses, simulated=running.clusters[step.cluster].is_simulated)
+            domains[step.cluster] = address_names.make_domain(address, network.dns.service)
+    decided_network = set_undecided_domains(network, domains)
+    _refuse_equal_domains(decided_network)
+    return decided_network
+
+
+def choose_address(cluster: str, addresses: Iterable[str], *, simulated: bool = False) -> str:
+    """Return the address of a gateway that its names will contain. Raises BevelError(GATEWAY_ADDRESS)."""
+    addresses = tuple(addresses)
+    ipv4_addresses = [address for address in addresses if is_ip(address) and ":" not in address]
+    reachable_addresses = [a for a in ipv4_addresses if simulated or not IPv4Address(a).is_loopback]
+    if reachable_addresses:
+        return reachable_addresses[0]
+    place = f"The gateway in cluster {cluster}"
+    if ipv4_addresses:
+        raise BevelError(
+            Code.GATEWAY_ADDRESS,
+            f"{place} has the address {ipv4_addresses[0]}, which is reachable only from this machine. Other clusters cannot use names "
+            "that contain this address.",
+            remedy="Use a load balancer whose addresses the other clusters can reach, such as MetalLB. The command "
+            "`minikube tunnel` assigns 127.0.0.1 when minikube runs in Docker on macOS or Windows. " + _OWN_DOMAIN,
+        )
+    names = [address for address in addresses if not is_ip(address)]
+    if names:
+        raise BevelError(
+            Code.GATEWAY_ADDRESS,
+            f"{place} has only a host name, {names[0]}. The addresses behind it can change, but the host names in the "
+            "ledger cannot.",
+            remedy="If the load balancer has a static address (AWS: a network load balancer with Elastic IPs), set it in "
+            "the preset: clusters[].domain: 203-0-113-10.sslip.io (substitute your address). " + _OWN_DOMAIN,
+        )
+    raise BevelError(
+        Code.GATEWAY_ADDRESS,
+        f"{place} has no IPv4 address, only {addresses[0]}. When the domain is `auto`, host names must contain an IPv4 address.",
+        remedy="Assign an IPv4 address to the load balancer as well (ipFamilyPolicy: PreferDualStack). " + _OWN_DOMAIN,
+    )
+
+
+def _refuse_equal_domains(network: Network) -> None:
+    """Raises BevelError(GATEWAY_ADDRESS) if the gateways of two clusters have the same address."""
+    clusters_by_domain: dict[str, str] = {}
+    for cluster in network.clusters:
+        if address_names.read_address(cluster.domain, network.dns.service) is None:
+            continue
+        other_cluster = clusters_by_domain.setdefault(str(cluster.domain), cluster.name)
+        if other_cluster != cluster.name:
+            raise BevelError(
+                Code.GATEWAY_ADDRESS,
+                f"The gateways in clusters {other_cluster} and {cluster.name} have the same address, so {cluster.domain} would "
+                "resolve to only one of them.",
+                remedy="Assign a different address range to each cluster's load balancer, then run the same command "
+                "again. " + _OWN_DOMAIN,
+            )
+
+
+def require_domains(network: Network, plan: Plan) -> None:
+    """Raises BevelError(GATEWAY_ADDRESS) if host names of the plan are not decided yet."""
+    undecided = find_undecided(plan)
+    if undecided:
+        raise BevelError(
+            Code.GATEWAY_ADDRESS,
+            f"Network {network.name} has no host names yet: the gateway in cluster {', '.join(undecided)} has no address.",
+            remedy="Deploy the network: bevel-tui deploy --preset FILE. The names are then derived from the gateways' addresses.",
+        )

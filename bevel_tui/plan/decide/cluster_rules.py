@@ -1,0 +1,143 @@
+"""Whether each context leads to the cluster that the records know under its name.
+
+A context is only a way to a cluster, and one preset can serve staging and production. So every command that changes
+clusters passes these rules first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+from bevel_tui.network.history import Past
+from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.lost_keys import has_keys
+from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.removal_order import cluster_of
+from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.running.questions import FormerCluster
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.shell import quoted
+from bevel_tui.records.steps import (
+    Step,
+)
+
+NAMESAKE = "a cluster of another network with the same name"
+
+
+def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
+    """Return the use of each cluster that is not the recorded one. No consent allows it.
+
+    A replacement for a lost cluster is not wrong: it is empty, or has the records of a backup or the recorded keys.
+    """
+    running = proposal.running
+    recorded = stored_records.recall_uids(running.records)
+    effects = []
+    for name, cluster in running.clusters.items():
+        subject = NAMESAKE if name in running.namesakes else ""
+        if not subject and not running.records_in(name).is_restored:
+            subject = cluster_identities.describe_other_cluster(name, running.identities.get(name, ""), recorded)
+        if subject and (subject != cluster_identities.UNKNOWN or _has_unproven_data(proposal, name)):
+            words = {"network": running.network, "context": quoted(cluster.context)}
+            effects.append(Effect(action="use-cluster", subject=subject, cluster=name, words=words))
+    return effects
+
+
+def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
+    """Whether a cluster with another identity has organizations of which nothing shows that they are this network's."""
+    running, past = proposal.running, proposal.former_state
+    if past is None or running.records_in(cluster).founding:  # such records agree with those of the other clusters
+        return False
+    known_keys = stored_records.recall_fingerprints(running.records)
+    planned_names = {each.name for each in proposal.network.organizations if each.cluster == cluster}
+    for organization in past.applied.organizations:
+        if organization.cluster != cluster or not organization.managed:
+            continue
+        namespace = running.namespace(cluster, namespace_of(past.applied, organization))
+        keys = known_keys.get(organization.name, {})
+        if keys and proposal.command.name in {"deploy", "check"} and organization.name in planned_names:
+            continue  # `network_state` compares these keys, and offers a consent
+        if has_keys(namespace, organization.name, proposal.former_steps) and not fingerprints.matches(
+            keys, namespace.secrets
+        ):
+            return True
+    return False
+
+
+def list_renamed_clusters(network: Network, steps: Sequence[Step], past: Past, running: Running) -> list[Effect]:
+    """Return the new clusters of the preset that have the identity, or the restored keys, of a dropped one."""
+    former_names = {cluster.name for cluster in past.applied.clusters}
+    dropped = former_names - {cluster.name for cluster in network.clusters}
+    added = running.clusters.keys() - former_names
+    if not dropped or not added:
+        return []
+    recorded = {uid: name for name, uid in stored_records.recall_uids(running.records).items() if name in dropped}
+    renamed = {name: recorded[uid] for name, uid in running.identities.items() if name in added and uid in recorded}
+    former_clusters = {organization.name: organization.cluster for organization in past.applied.organizations}
+    for each in network.organizations:
+        former = former_clusters.get(each.name, "")
+        if not each.managed or each.cluster not in added or former not in dropped:
+            continue
+        stored = running.records[each.cluster]
+        is_moving = stored.inventory and not stored.inventory_backup  # an interrupted move
+        if not is_moving and has_keys(running.namespace(each.cluster, namespace_of(network, each)), each.name, steps):
+            renamed.setdefault(each.cluster, former)
+    return [
+        Effect(action="rename-cluster", cluster=name, words={"former": former})
+        for name, former in sorted(renamed.items())
+    ]
+
+
+def require_former_clusters(proposal: Proposal, past: Past, removals: RemovalSteps) -> None:
+    """Check that the clusters are connected from which steps are removed, although the preset has dropped them.
+
+    Raises BevelError.
+    """
+    running = proposal.running
+    names = {cluster_of(step) for step in removals.steps} - running.clusters.keys() - set(proposal.command.forgotten)
+
+    def find_failure(name: str) -> BevelError | None:
+        try:
+            return running.answer(FormerCluster(name, past.applied))
+        except BevelError as error:
+            return error
+
+    found = zip(sorted(names), apply_to_each(find_failure, sorted(names)), strict=True)
+    if failures := {name: error for name, error in found if error is not None}:
+        first = next(iter(failures.values()))
+        flags = " ".join(f"--forget-cluster {name}" for name in failures)
+        raise BevelError(
+            first.code,
+            first.message,
+            details=(f"The network still has components in {', '.join(failures)}, which the preset does not list.",),
+            remedy=f"{first.remedy} If the cluster no longer exists, add: {flags}",
+        )
+
+
+def list_forgotten_clusters(proposal: Proposal) -> dict[str, tuple[str, ...]]:
+    """Return the clusters that the network gives up, each with its organizations."""
+    applied = proposal.former_state.applied if proposal.former_state is not None else proposal.network
+    return {
+        cluster.name: tuple(each.name for each in applied.organizations if each.cluster == cluster.name)
+        for cluster in applied.clusters
+        if cluster.name in proposal.command.forgotten
+    }
+
+
+def exclude_clusters(steps: Iterable[Step], clusters: Collection[str]) -> tuple[Step, ...]:
+    """Return the steps that act in other clusters than these."""
+    return tuple(step for step in steps if cluster_of(step) not in clusters)
+
+
+def refuse_forgotten_clusters(network: Network, forgotten: Collection[str]) -> None:
+    """Check that the preset does not use a cluster that the user has given up. Raises BevelError."""
+    used = [cluster.name for cluster in network.clusters if cluster.name in forgotten]
+    if used:
+        raise BevelError(
+            Code.USAGE,
+            f"The preset still uses cluster {', '.join(used)}, which you passed to --forget-cluster.",
+            remedy="Remove the cluster and its organizations from the preset, then run the same command again.",
+        )

@@ -1,0 +1,111 @@
+"""The one decision of every command: from a preset and what runs, to a plan with its effects and refusals.
+
+Rules are about states, not about commands. So each command passes the same rules, as far as it could reach such a state.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from bevel_tui.network.model import Network
+from bevel_tui.plan.decide import cluster_rules, loss_gate, network_state, removals, shared_gateways
+from bevel_tui.plan.decide.final_plan import plan_command
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
+from bevel_tui.plan.decide.single_node_clusters import lift_budgets
+from bevel_tui.plan.removal_order import removal_order
+from bevel_tui.plan.running.running import Running
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.steps import (
+    ReleaseStep,
+    Step,
+)
+
+
+def decide(network: Network, running: Running, command: Command) -> Proposal:
+    """Return what the command would do. `running` is the result of `observe` for the same command.
+
+    Raises BevelError if no plan can be made: for an invalid preset, for unreadable records, and for a read that was
+    forbidden or got no answer.
+    """
+    if command.plan is None:
+        proposal = _share_clusters(plan_command(network, running, command))
+    else:
+        proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
+    if command.name == "read" or proposal.conflict is not None:
+        return proposal
+    proposal = _judge_clusters(proposal)
+    if command.name == "deploy":
+        return _decide_deployment(proposal)
+    if command.name == "destroy" and not proposal.refusals:
+        return _decide_destroy(proposal)
+    if command.name == "check":
+        return proposal.judge(network_state.list_state_effects(proposal))
+    return proposal
+
+
+def _share_clusters(proposal: Proposal) -> Proposal:
+    """Give the gateways what all networks of their cluster need, or state why the networks cannot share it."""
+    steps, command, name = proposal.plan.steps, proposal.command, proposal.network.name
+    shared = proposal.shared.without(_list_releases(proposal.former_steps) - _list_releases(steps))
+    ports = proposal.new_state.ports if proposal.new_state is not None else {}
+    try:
+        if command.name == "deploy":
+            shared_gateways.refuse_shared_domains(steps, shared)
+            shared_gateways.refuse_taken_ports(steps, ports, shared)
+        joined = shared_gateways.join_shared_releases(steps, shared, name)
+        if command.name == "deploy":
+            shared_gateways.refuse_unenforced_ranges(steps, shared, name)
+    except BevelError as conflict:
+        return replace(proposal, conflict=conflict)
+    if command.name == "destroy":
+        joined = cluster_rules.exclude_clusters(joined, command.forgotten)
+    return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))
+
+
+def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
+    return {(step.cluster, str(step.namespace), step.release) for step in steps if isinstance(step, ReleaseStep)}
+
+
+def _judge_clusters(proposal: Proposal) -> Proposal:
+    """Refuse clusters that are not the recorded ones, among them those that only the last deployment used."""
+    past, renamed = proposal.former_state, []
+    if past is not None:
+        renamed = cluster_rules.list_renamed_clusters(proposal.network, proposal.plan.steps, past, proposal.running)
+        if not renamed and proposal.command.name in {"deploy", "destroy"}:
+            cluster_rules.require_former_clusters(proposal, past, proposal.removals)
+    return proposal.judge([*renamed, *cluster_rules.list_wrong_clusters(proposal)])
+
+
+def _decide_deployment(proposal: Proposal) -> Proposal:
+    proposal = lift_budgets(proposal)
+    present = removals.select_present(proposal, proposal.removals.steps, purge=True)
+    effects = [
+        *network_state.list_state_effects(proposal),
+        Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),
+        *proposal.effects,
+        *removals.list_for_deployment(proposal, present),
+    ]
+    proposal = _pass_gate(proposal, effects)
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    return replace(
+        proposal,
+        removed=tuple(step for step in present if step.id not in kept_ids),
+        notices=(*proposal.notices, *warn_of_root_owned_volumes(proposal)),
+    )
+
+
+def _decide_destroy(proposal: Proposal) -> Proposal:
+    present = removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
+    proposal = _pass_gate(proposal, removals.list_for_destroy(proposal, present))
+    shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
+    return replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))
+
+
+def _pass_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
+    proposal = proposal.judge(effects)
+    if proposal.error is not None:
+        return proposal
+    return replace(proposal, permit=loss_gate.issue_permit(effects, proposal.command.allowed))

@@ -1,0 +1,66 @@
+"""The deletions that follow from a changed preset alone, and the names that consent to them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
+
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.steps import ReleaseStep, Step
+
+
+def names_of(step: Step) -> frozenset[str]:
+    """Return the names that allow the removal of a step."""
+    names = {step.id.removeprefix(PREFIX)}
+    if isinstance(step, ReleaseStep):
+        names |= {step.release, f"{step.namespace}/{step.release}", f"{step.cluster}/{step.namespace}/{step.release}"}
+    if step.organization is not None:
+        names.add(step.organization)
+    return frozenset(names)
+
+
+def is_harmless(step: Step) -> bool:
+    """Whether the removal of a step destroys no ledger data. Gateways hold none, and votes on the ledger stay valid."""
+    if not isinstance(step, ReleaseStep) or step.origin != "ledger":
+        return True
+    stateful = any(item.ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for item in step.expects)
+    return not stateful and not step.produces
+
+
+def begins_new_ledger(effects: Iterable[Effect]) -> bool:
+    """Whether the deployment removes all organizations. The consent to the new genesis then covers their data."""
+    return any(effect.kind == "found" for effect in effects)
+
+
+def describe_deletion(step: Step, staying: Collection[str]) -> Effect:
+    """Return the deletion of a step's data. The proposed consent allows no more than necessary.
+
+    That is the organization, unless it is among the `staying` ones, which only lose some releases.
+    """
+    subject = permission = step.id.removeprefix(PREFIX)
+    if isinstance(step, ReleaseStep):
+        subject, permission = f"{step.cluster}/{step.namespace}/{step.release}", step.release
+    if step.organization is not None and step.organization not in staying:
+        permission = step.organization
+    return Effect(action="delete-data", subject=subject, steps=(step.id,), consents=names_of(step), name=permission)
+
+
+def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> list[Effect]:
+    """Return the deletion of each step's data. `staying` as in `describe_deletion`."""
+    deletions = []
+    for step in steps:
+        deletion = describe_deletion(step, staying)
+        if (node := _find_node_of_keys(step, steps)) is not None:
+            deletion = replace(
+                deletion, name=describe_deletion(node, staying).name, consents=deletion.consents | names_of(node)
+            )
+        deletions.append(deletion)
+    return deletions
+
+
+def _find_node_of_keys(step: Step, removed: Iterable[Step]) -> Step | None:
+    """Return the removed node for which a release only creates the keys. One consent covers both."""
+    if not isinstance(step, ReleaseStep) or any(item.ref.kind == "StatefulSet" for item in step.expects):
+        return None
+    return next((node for node in removed if node.id == f"{step.id}-node"), None)

@@ -1,0 +1,218 @@
+"""The plan of a command, from the preset and from what only the clusters know.
+
+They know the permanent facts of the ledger, the addresses of the gateways, and the networks that share them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.network.access_effects import list_access_effects
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.history import Past
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.plan.build import refuse_new_network
+from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
+from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
+from bevel_tui.plan.decide.other_networks import find_other_networks
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
+from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.past import presume_defaults, presume_exposure, recall_past, resolve_recorded, settle_past
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.unapplied_changes import list_unapplied_changes
+from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import GENESIS, Effect, Fact
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.network import Cluster
+from bevel_tui.records.steps import (
+    ReleaseStep,
+    Step,
+)
+
+_NEW_LEDGER = "the ledger starts again from its genesis"
+_ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, the ledger would stay, and change this rule while it runs"
+
+
+def plan_command(preset: Network, running: Running, command: Command) -> Proposal:
+    """Return a proposal with the plan, its effects and its removals. Nothing is judged yet. Raises BevelError."""
+    if command.name == "deploy":
+        cluster_rules.refuse_forgotten_clusters(preset, command.forgotten)
+    past = recall_past(preset, running)
+    network, plan = resolve_recorded(preset, past, running), command.planner(preset, None)
+    decided = auto_domains.decide_domains(network, plan, running, past, command.allowed)
+    if decided is not network or (past is None and network != resolve_defaults(preset)):
+        network, plan = decided, command.planner(decided, None)
+    shared = find_other_networks(running, command.planner)
+    proposal = Proposal(command=command, running=running, network=network, plan=plan, shared=shared)
+    if past is None:
+        proposal, past = _presume_unrecorded(proposal, preset)
+    return _plan_new_network(proposal) if past is None else _plan_existing_network(proposal, past)
+
+
+def _presume_unrecorded(proposal: Proposal, preset: Network) -> tuple[Proposal, Past | None]:
+    """Return the past of a network whose records are lost, if its data or its releases show that it was deployed."""
+    running = proposal.running
+    created = lost_keys.find_unrecorded(proposal)
+    if not created and not (
+        preset.defaults is None and lost_keys.has_unrecorded_bevel_defaults(proposal.network, running)
+    ):
+        return proposal, None
+    network = presume_defaults(preset.model_copy(update={"clusters": proposal.network.clusters}), running)
+    past = replace(Past.of(network, proposal.shared.taken()), created=created)
+    return replace(proposal, network=network), presume_exposure(past, running)
+
+
+def _plan_new_network(proposal: Proposal) -> Proposal:
+    command = proposal.command
+    if command.close:
+        raise BevelError(
+            Code.USAGE,
+            f"Network {proposal.network.name} is not deployed in these clusters, so there is nothing to close.",
+            remedy="New networks are closed from the start: bevel-tui deploy --preset FILE",
+        )
+    if command.name == "deploy":
+        proposal = choose_small_sizes(proposal)
+        refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
+    taken_ports = proposal.shared.taken()
+    new_state = Past.of(proposal.network, taken_ports)
+    # the plan of a new network only changes if other networks use its ports
+    plan = command.planner(proposal.network, new_state) if any(taken_ports.values()) else proposal.plan
+    return replace(proposal, plan=plan, new_state=new_state, effects=tuple(list_access_effects(None, proposal.network)))
+
+
+def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
+    """Plan the changes since `past`, and find what they remove."""
+    command, running = proposal.command, proposal.running
+    tried = _find_tried_network(running, past)
+    recorded = replace(past, applied=tried or past.applied)
+    recorded_steps = _plan_applied(command, recorded)
+    if recorded.stage == "begun":
+        past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
+    former_steps = recorded_steps if tried is None else _plan_applied(command, past)
+    if command.name == "deploy":
+        past = past.observe(proposal.network, running.time, running.get_if_connected)
+        past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
+    proposal = replace(
+        proposal,
+        former_state=past,
+        former_steps=cluster_rules.exclude_clusters(former_steps, command.forgotten),
+        losses=lost_keys.find_losses(proposal, past, former_steps) if command.name in {"deploy", "check"} else (),
+        was_deployed=command.name == "deploy" and lost_keys.is_deployed(running, former_steps),
+    )
+    proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, past)), past)
+    tried_steps = [
+        s for s in list_added_steps(former_steps, recorded_steps) if set(acting_in(s)) <= running.clusters.keys()
+    ]
+    return replace(proposal, removals=_find_removals(proposal, (*former_steps, *tried_steps)))
+
+
+def _plan_applied(command: Command, past: Past) -> tuple[Step, ...]:
+    return command.planner(past.applied, past.after(past.applied)).steps
+
+
+def _find_tried_network(running: Running, past: Past) -> Network | None:
+    """Return the preset of an incomplete run that was to remove something. `past.applied` is then the one before it."""
+    inventories = (stored.last_inventory for stored in running.records.values())
+    data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
+    if data is None:
+        return None
+    tried = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
+    return tried if tried.platform.type == past.founding.platform.type else None
+
+
+def _list_replaced(proposal: Proposal) -> list[Effect]:
+    """Return the losses of whole organizations for which the user accepts new keys."""
+    return [loss for loss in proposal.losses if loss.action == "create-keys" and loss.name in proposal.command.allowed]
+
+
+def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
+    effects = list_effects(past, proposal.network)
+    if GENESIS in proposal.command.allowed:  # earlier versions could only change a rule of the ledger in this way
+        effects = tuple(
+            replace(each, kind="found", reason=_ALLOWED_LEDGER)
+            if each.name == GENESIS and not each.is_guarded
+            else each
+            for each in effects
+        )
+    effects += tuple(
+        Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
+        for loss in _list_replaced(proposal)
+        if loss.name == GENESIS
+    )
+    closed_past = past.with_exposure(_list_closing(proposal), "closed")
+    return (*effects, *list_unapplied_changes(closed_past, proposal.network, effects))
+
+
+def _list_closing(proposal: Proposal) -> set[str]:
+    return {each.name for each in proposal.network.organizations if each.managed and proposal.command.close}
+
+
+def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:
+    network, taken_ports = proposal.network, proposal.shared.taken()
+    if begins_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
+        network = resolve_defaults(network, founding=network)
+        new_state = Past.of(network, taken_ports)
+    else:
+        rebuilt = {effect.name for effect in proposal.effects if effect.kind == "move"}
+        rebuilt |= {loss.organization for loss in _list_replaced(proposal)}
+        new_state = past.after(network, taken_ports)
+        new_state = replace(new_state, created=(new_state.created or frozenset()) - rebuilt, leaving=past.leaving)
+    new_state = new_state.with_exposure(_list_closing(proposal), "closed")
+    return replace(proposal, network=network, new_state=new_state, plan=proposal.command.planner(network, new_state))
+
+
+def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalSteps:
+    rebuilt: set[str] | None = None  # all organizations
+    if not begins_new_ledger(proposal.effects):
+        rebuilt = {effect.name for effect in proposal.effects if effect.kind == "move"}
+        rebuilt |= {loss.organization for loss in _list_replaced(proposal) if Fact.IN_VAULT not in loss.facts}
+    replaced_nodes = {step for loss in proposal.losses if loss.name in proposal.command.allowed for step in loss.steps}
+    return find_removal_steps(former_steps, proposal.plan.steps, anew=rebuilt, nodes=replaced_nodes)
+
+
+def _find_leaving_signers(
+    proposal: Proposal, past: Past, former_steps: Sequence[Step]
+) -> tuple[tuple[Organization, Cluster], ...]:
+    """Return the organizations that leave the network and can still sign their own removal from the ledger.
+
+    Their releases are removed after all other steps, so their keys and nodes serve one last Job.
+    """
+    network, command = proposal.network, proposal.command
+    staying = {organization.name for organization in network.organizations}
+    leaving = [
+        each
+        for each in past.applied.organizations
+        if each.name not in staying and each.managed and each.cluster not in command.forgotten
+    ]
+    if not leaving or not platform(past.founding.platform.type).members_in_genesis:
+        return ()
+    is_same_ledger = network.platform.type == past.founding.platform.type and founder(past.founding).name in staying
+    if not is_same_ledger or cluster_rules.list_renamed_clusters(network, proposal.plan.steps, past, proposal.running):
+        return ()
+    removals = find_removal_steps(former_steps, command.planner(network, past.after(network)).steps)
+    cluster_rules.require_former_clusters(proposal, past, removals)
+    displaced = {step.organization for step in removals.early}
+    return tuple(
+        (each, past.applied.cluster(each.cluster))
+        for each in leaving
+        if each.name not in displaced and _can_sign(proposal.running, past.applied, each, former_steps)
+    )
+
+
+def _can_sign(running: Running, network: Network, organization: Organization, steps: Sequence[Step]) -> bool:
+    """Whether its first node is installed with its keys, which include those of the administrator."""
+    roles = find_roles(network)
+    own_steps = (step for step in steps if isinstance(step, ReleaseStep) and step.organization == organization.name)
+    node = next((step for step in own_steps if roles.get(step.id) in {"orderer", "peer"}), None)
+    if node is None or organization.cluster not in running.clusters:
+        return False
+    refs = [item.ref for item in node.expects if item.ref.kind == "StatefulSet"]
+    refs += [product.ref for product in node.produces if product.private]
+    return all(apply_to_each(lambda ref: running.find(organization.cluster, ref), refs))

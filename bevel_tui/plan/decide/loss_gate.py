@@ -1,0 +1,550 @@
+"""The gate for changes that cannot be undone: one table that every command asks. Pure.
+
+A command lists the effects that cannot be undone, each with facts from the clusters: whose data it is, who else uses it, and which
+names of ``--allow-destructive`` consent to it. The first row of `TABLE` that applies decides. A change to which no row
+applies gets a permit. A new danger is therefore a new fact or a new row, and every command gets the same answer.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from typing import Literal, get_args
+
+from bevel_tui.kube.permit import Permit, Verb
+from bevel_tui.records.effects import CHANNEL, CONTRACT, GENESIS, USER, Action, Effect, Fact, StateAction
+from bevel_tui.records.errors import BevelError, Code
+
+#: the remedy for changes that only a new network could have
+IMPOSSIBLE = "Restore the previous values in the preset, or use the allowed values shown."
+#: maximum number of reasons that a refusal lists
+_NAMED = 20
+#: what the steps of an accepted change may do
+_VERBS: Mapping[Action, Verb] = {
+    "use-data": "create",
+    "restore": "create",
+    "roll-back": "create",
+    "remove-shared": "uninstall",
+    "reinstall": "uninstall",
+    "delete-data": "delete",
+}
+
+
+class Cost(IntEnum):
+    """What a way out loses."""
+
+    NOTHING = 0
+    DATA = 1
+    LEDGER = 2
+
+
+@dataclass(frozen=True, slots=True)
+class WayOut:
+    """One thing that the user can do about a refusal."""
+
+    cost: Cost
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """A rule. ``refuse`` stops the command before its first change. ``keep`` lets it go on without this change, and
+    warns. ``share`` does so without a warning.
+
+    The sentences are templates with `flags` (the consents that are needed), and the texts and `words` of the change.
+    """
+
+    action: Action
+    applies: Callable[[Effect], object]
+    outcome: Literal["refuse", "keep", "share"]
+    reason: str
+    ways_out: tuple[WayOut, ...] = ()
+    message: str = "The changed preset would destroy parts of the running network."
+    code: Code = Code.DESTRUCTIVE
+
+
+_CONSENT = (
+    WayOut(Cost.NOTHING, "Undo the change in the preset."),
+    WayOut(Cost.DATA, "If the change is intended, add: {flags}"),
+)
+_RESTORE = "bevel-tui restore FILE --key KEY-FILE --context {context}{kubeconfig}"
+_NO_BACKUP = "Only if no backup of {organization} exists:"
+_NEW_KEYS = "a deployment would create new keys, which the ledger does not accept"
+_READMIT = WayOut(Cost.DATA, f"{_NO_BACKUP} remove {{organization}} from the preset, deploy, and add it again.")
+_GO_ON_WITHOUT = WayOut(
+    Cost.DATA,
+    f"{_NO_BACKUP} remove {{organization}} from the preset and deploy. The others keep the ledger, but are too few to "
+    "remove its certificates; `plan --diff` tells what they can no longer change.",
+)
+_NEW_SUBJECT = WayOut(
+    Cost.DATA,
+    f"{_NO_BACKUP} the ledger does not accept new keys for its legal name. Set a different `subject` for {{organization}} "
+    "in the preset, then deploy with {flags}.",
+)
+_NEW_LEDGER = WayOut(
+    Cost.LEDGER, "As a last resort, {flags} deletes every organization's data and creates a new ledger."
+)
+_GO_ON = WayOut(
+    Cost.DATA,
+    f"{_NO_BACKUP} --allow-destructive {{secret}} leaves {{release}} unchanged: that node cannot start again, but the other "
+    "nodes keep running. You cannot add nodes that need this key.",
+)
+
+
+def _make_loss_row(action: Action, applies: Callable[[Effect], object], effect: str, *ways: WayOut) -> Row:
+    """Return a row for missing keys. `ways` are those without a backup."""
+    reason = f"{{organization}}: {{subject}} missing from namespace {{namespace}} in cluster {{cluster}}; {effect}"
+    restore = WayOut(Cost.NOTHING, f"Restore the backup of {{organization}} ({_RESTORE}), then deploy.")
+    return Row(
+        action, applies, "refuse", reason, (restore, *ways), "Network {network} exists, but cluster {cluster} {lack}."
+    )
+
+
+#: The order also ranks refusals: the first row that refuses anything gives the error its message.
+TABLE: tuple[Row, ...] = (
+    Row(
+        "use-genesis",
+        lambda effect: True,
+        "refuse",
+        "An earlier version of bevel-tui created this genesis. No ledger exists yet, so nothing is lost.",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "Remove the incomplete network, then deploy again: bevel-tui destroy --preset FILE --purge-data",
+            ),
+        ),
+        "No node can start with the genesis of network {network}: {subject}.",
+    ),
+    Row(
+        "use-unfinished",
+        lambda effect: Fact.OTHER_CONTENT in effect.facts,
+        "refuse",
+        "{organization}: a restore has not filled {subject}",
+        (WayOut(Cost.NOTHING, f"Run the restore again: {_RESTORE}"),),
+        "A restore into namespace {namespace} in cluster {cluster} was interrupted: its volumes are incomplete.",
+        Code.STEP_FAILED,
+    ),
+    Row(
+        "use-unfinished",
+        lambda effect: True,
+        "refuse",
+        "{organization}: a backup has stopped {subject}",
+        (WayOut(Cost.NOTHING, "Start them: {command}"),),
+        "A backup stopped nodes in cluster {cluster} and was interrupted before it could restart them.",
+        Code.STEP_FAILED,
+    ),
+    Row(
+        "rename-cluster",
+        lambda effect: True,
+        "refuse",
+        "cluster {cluster} takes the place of the cluster that the network knows as {former}",
+        (WayOut(Cost.NOTHING, "Name cluster {cluster} {former} again in the preset. Its `context` can change."),),
+        "A cluster of a running network keeps its name.",
+    ),
+    Row(
+        "use-data",
+        lambda effect: effect.owner,
+        "refuse",
+        "{subject} contains keys or volumes of network {owner}",
+        (
+            WayOut(Cost.NOTHING, "To continue that ledger, set `name: {owner}` in the preset."),
+            WayOut(Cost.NOTHING, "To run a second network, choose other names or namespaces for the organizations."),
+            WayOut(Cost.LEDGER, "Only if nobody needs that ledger, run `destroy --purge-data` with its preset."),
+        ),
+        "The deployment would take over the ledger of network {owner}.",
+    ),
+    Row(
+        "use-cluster",
+        lambda effect: True,
+        "refuse",
+        "context {context} points to {subject}, not to cluster {cluster}, which was used for the last deployment",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "If the context is wrong, nothing is lost. Change the kubeconfig, or `context` for cluster {cluster} in the "
+                "preset, to point to the previous cluster, then deploy.",
+            ),
+        ),
+        "Network {network} exists, but context {context} points to {subject}.",
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda effect: Fact.KNOWN_TO_OTHERS in effect.facts,
+        "the bundles of the other operators show that the ledger has its certificates, and would not accept new ones",
+        WayOut(
+            Cost.DATA,
+            f"{_NO_BACKUP} if the others are a majority, they remove {{organization}} from the preset, deploy, and add it "
+            "again. Then run `bevel-tui destroy --purge-data --as {organization}`, and import their new bundles.",
+        ),
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda effect: Fact.LACKS_RECORDS in effect.facts,
+        "so are the network's records, which would show whether the organization was ever deployed",
+        WayOut(
+            Cost.DATA,
+            "If it is new or no backup exists, remove {organization} from the preset, deploy, and add it again.",
+        ),
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda effect: Fact.LISTED in effect.facts,
+        "the ledger rejects {nodes} with new keys",
+        WayOut(
+            Cost.DATA,
+            f"{_NO_BACKUP} give {{organization}} a different `name` in the preset, then deploy; its new nodes join the ledger. "
+            "The ledger still lists {nodes} as failed, so {spare} may fail until a trustee demotes the old nodes (NODE "
+            "transaction with empty `services`).",
+        ),
+    ),
+    _make_loss_row("create-keys", lambda effect: Fact.NAME_TAKEN in effect.facts, _NEW_KEYS, _NEW_SUBJECT),
+    _make_loss_row(
+        "create-keys",
+        lambda effect: Fact.IN_VAULT in effect.facts,
+        _NEW_KEYS,
+        WayOut(Cost.DATA, "If the keys are still in Vault, the charts can reuse them; deploy with {flags}."),
+    ),
+    _make_loss_row("create-keys", lambda effect: Fact.REMOVABLE in effect.facts, _NEW_KEYS, _READMIT),
+    _make_loss_row(
+        "create-keys", lambda effect: Fact.DISPENSABLE in effect.facts, _NEW_KEYS, _GO_ON_WITHOUT, _NEW_LEDGER
+    ),
+    _make_loss_row(
+        "create-keys",
+        lambda effect: effect.name == GENESIS,
+        "a deployment would create a second ledger",
+        _NEW_LEDGER,
+    ),
+    _make_loss_row("create-keys", lambda effect: Fact.IN_LEDGER in effect.facts, _NEW_KEYS, _READMIT),
+    _make_loss_row(
+        "create-keys",
+        lambda effect: True,
+        _NEW_KEYS,
+        WayOut(Cost.DATA, f"{_NO_BACKUP} {{flags}} creates new keys for it."),
+    ),
+    _make_loss_row("replace-key", lambda effect: Fact.REMOVABLE in effect.facts, _NEW_KEYS, _GO_ON, _READMIT),
+    _make_loss_row(
+        "replace-key",
+        lambda effect: effect.name == GENESIS and Fact.LISTED in effect.facts,
+        _NEW_KEYS,
+        _GO_ON,
+        WayOut(Cost.DATA, "Then give {organization} a different `name` in the preset so that it joins with new keys."),
+        _NEW_LEDGER,
+    ),
+    _make_loss_row("replace-key", lambda effect: effect.name == GENESIS, _NEW_KEYS, _GO_ON, _NEW_LEDGER),
+    _make_loss_row("replace-key", lambda effect: Fact.IN_LEDGER in effect.facts, _NEW_KEYS, _READMIT),
+    _make_loss_row("replace-key", lambda effect: Fact.NAME_TAKEN in effect.facts, _NEW_KEYS, _NEW_SUBJECT),
+    _make_loss_row(
+        "replace-key",
+        lambda effect: True,
+        "a deployment cannot recreate the same key",
+        WayOut(Cost.DATA, f"{_NO_BACKUP} {{flags}} {{effect}}."),
+    ),
+    Row(
+        "begin-ledger",
+        lambda effect: True,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, f"Restore the missing volumes, then deploy again: {_RESTORE}."),
+            WayOut(Cost.NOTHING, "If no backup contains them, see docs/backup.md, section Lost volumes."),
+            WayOut(Cost.LEDGER, "As a last resort, {flags} lets these nodes begin a new ledger."),
+        ),
+        "The deployment would begin a new ledger beside the old one.",
+    ),
+    Row(
+        "set-field",
+        lambda effect: not effect.name,
+        "refuse",
+        "{subject}",
+        (WayOut(Cost.NOTHING, f"{IMPOSSIBLE} The network keeps running unchanged."),),
+        "This change is not possible in a running network.",
+    ),
+    Row(
+        "set-field",
+        lambda effect: effect.name == GENESIS,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Restore the previous values in the preset."),
+            WayOut(
+                Cost.LEDGER,
+                "Only if you do not need the current ledger: {flags} deletes every organization's data and creates a new ledger.",
+            ),
+        ),
+    ),
+    Row(
+        "use-data",
+        lambda effect: Fact.CONTRADICTS_RECORDS in effect.facts,
+        "refuse",
+        "{subject} contains other keys than {organization} had at the last deployment, or volumes of other keys",
+        (
+            WayOut(Cost.NOTHING, "Check the `context` of the cluster in the preset."),
+            WayOut(
+                Cost.NOTHING,
+                "If you restored another network's backup, delete what it created and restore this network's.",
+            ),
+            WayOut(Cost.DATA, "If the ledger knows the present keys, add: {flags}"),
+        ),
+        "The keys of {organization} belong to another ledger.",
+    ),
+    Row(
+        "set-field",
+        lambda effect: effect.name.startswith(CONTRACT),
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Correct the preset. The network keeps running unchanged."),
+            WayOut(Cost.NOTHING, "If the ledger has another definition than the one described, add {flags}."),
+        ),
+        "The ledger would not accept this change of a contract.",
+    ),
+    Row(
+        "set-field",
+        lambda effect: effect.name.startswith(CHANNEL),
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Undo the change in the preset."),
+            WayOut(Cost.DATA, "If the channel's configuration is not as described, add: {flags}"),
+        ),
+        "The channel does not allow this change.",
+    ),
+    Row(
+        "set-field",
+        lambda effect: effect.name.startswith(USER),
+        "refuse",
+        "{subject}",
+        _CONSENT,
+        "This change revokes certificates, which cannot be undone.",
+    ),
+    Row("set-field", lambda effect: True, "refuse", "{subject}", _CONSENT),
+    Row(
+        "delete-data",
+        lambda effect: effect.owner,
+        "keep",
+        "The data in {subject} stays: it belongs to network {owner}.",
+    ),
+    Row(
+        "delete-data",
+        lambda effect: effect.name,
+        "refuse",
+        "{subject} would be removed, along with its volumes, keys and ledger data",
+        _CONSENT,
+    ),
+    Row("remove-shared", lambda effect: effect.owner, "share", "network {owner} uses it"),
+    Row("remove-shared", lambda effect: effect.users, "keep", "bevel-tui keeps {subject}, because of {users}."),
+    Row(
+        "remove-shared",
+        lambda effect: Fact.IN_LEDGER in effect.facts,
+        "keep",
+        "bevel-tui keeps {subject}, because the ledger of network {network} contains its address.",
+        (WayOut(Cost.LEDGER, "`destroy --purge-data` removes it together with that ledger."),),
+    ),
+    Row(
+        "reinstall",
+        lambda effect: effect.users,
+        "refuse",
+        "This would delete {users}.",
+        (WayOut(Cost.NOTHING, "Save these objects and delete them. Then deploy, and apply them again."),),
+        "The interrupted removal of {subject} must be completed first.",
+    ),
+    Row(
+        "replace-release",
+        lambda effect: effect.name,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Change the preset as shown, and run the same command again."),
+            WayOut(Cost.DATA, "If nobody else needs these releases, allow bevel-tui to replace them: {flags}"),
+        ),
+        "The deployment would change releases that belong to other programs.",
+    ),
+    Row(
+        "replace-release",
+        lambda effect: True,
+        "refuse",
+        "{subject}",
+        (WayOut(Cost.NOTHING, "Change the preset as shown, and run the same command again."),),
+        "The deployment would change releases that belong to other programs.",
+    ),
+    Row(
+        "roll-back",
+        lambda effect: effect.users,
+        "refuse",
+        "It would delete or replace {users}.",
+        (WayOut(Cost.NOTHING, "Change the preset instead, and deploy it."),),
+        "The rollback of {subject} cannot be undone.",
+    ),
+    Row(
+        "import-bundle",
+        lambda effect: Fact.OTHER_CONTENT in effect.facts,
+        "refuse",
+        "{subject} differs from the one that you imported before",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "Ask the sender for a bundle of the running ledger. This one may come from a test network.",
+            ),
+            WayOut(Cost.LEDGER, "Only if all operators have agreed on a new ledger, add: {flags}"),
+        ),
+        "The bundle has the genesis of another ledger.",
+        Code.HANDOFF_REFUSED,
+    ),
+    Row(
+        "restore",
+        lambda effect: Fact.OTHER_CONTENT in effect.facts,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(Cost.NOTHING, "Restore to a cluster that does not contain these objects."),
+            WayOut(
+                Cost.DATA,
+                "If a deployment created them by mistake and other nodes still have the old ledger, back up the objects "
+                "(bevel-tui backup), delete them, and restore again.",
+            ),
+        ),
+        "The cluster in context {context!r} has different keys or data for {organization}.",
+    ),
+    Row(
+        "restore",
+        lambda effect: effect.owner,
+        "refuse",
+        "{subject} belongs to network {owner}",
+        (WayOut(Cost.NOTHING, "Use a backup of network {owner}, or name another cluster with --context."),),
+        "The backup is of network {network}, but context {context!r} has network {owner} in its place.",
+    ),
+    Row(
+        "restore",
+        lambda effect: Fact.CONTRADICTS_RECORDS in effect.facts,
+        "refuse",
+        "{subject}",
+        (
+            WayOut(
+                Cost.NOTHING,
+                "Use the latest backup that was taken of this cluster, or name another cluster with --context.",
+            ),
+            WayOut(Cost.DATA, "Only if this backup is the right one, add {flags}, also to the next deployment."),
+        ),
+        "The backup from context {source!r} does not match what context {context!r} has recorded about {organization}.",
+    ),
+    Row(
+        "restore",
+        lambda effect: effect.users,
+        "refuse",
+        "{users} run with these keys",
+        (WayOut(Cost.NOTHING, "Stop those nodes first: {command}"),),
+        "Nodes of {organization} are still running in context {source!r}. If nodes run with the same keys in two clusters, "
+        "they will corrupt the ledger.",
+    ),
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Refusal:
+    """A change that is not carried out, and the row that says so."""
+
+    effect: Effect
+    row: Row
+
+    @property
+    def reason(self) -> str:
+        """Why the change is refused or left out."""
+        return self.fill(self.row.reason)
+
+    @property
+    def is_about_state(self) -> bool:
+        """Whether the state of the network causes the refusal, and no change of the preset."""
+        return self.effect.action in get_args(StateAction)
+
+    @property
+    def remedy(self) -> str:
+        """All ways out as one text."""
+        return " ".join(way.text for way in self.list_ways_out())
+
+    def list_ways_out(self, permissions: Iterable[str] = ()) -> list[WayOut]:
+        """The ways out, the cheapest first; no new ledger while a node is known to have the old one.
+
+        `permissions` are the names that all refused changes of the preset need together.
+        """
+        ways = (way for way in self.row.ways_out if way.cost < Cost.LEDGER or not self.effect.holder)
+        return [WayOut(way.cost, self.fill(way.text, permissions)) for way in sorted(ways, key=lambda way: way.cost)]
+
+    def fill(self, template: str, permissions: Iterable[str] = ()) -> str:
+        """A sentence of the row with the facts of the change."""
+        effect = self.effect
+        flags = " ".join(f"--allow-destructive {name}" for name in permissions or (effect.name,))
+        users = ", ".join(effect.users[:5]) + (f" and {len(effect.users) - 5} more" if len(effect.users) > 5 else "")
+        texts = {name: getattr(effect, name) for name in ("cluster", "namespace", "organization", "owner")}
+        texts["subject"] = str(effect)
+        return template.format_map({**texts, "users": users, "flags": flags, "kubeconfig": "", **effect.words})
+
+
+def judge(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[Refusal, ...]:
+    """Return a refusal for each change that must not happen. `allowed` are the names of ``--allow-destructive``."""
+    refusals = []
+    for effect in (_add_consent(each) for each in effects if each.is_guarded):
+        row = next((row for row in TABLE if row.action == effect.action and row.applies(effect)), None)
+        # nobody consents for another network
+        has_consent = not effect.owner and not effect.consents.isdisjoint(allowed)
+        if row is not None and not has_consent:
+            refusals.append(Refusal(effect, row))
+    return tuple(refusals)
+
+
+def _add_consent(effect: Effect) -> Effect:
+    """A change of the preset has one consent, its `name`, unless no consent helps."""
+    if effect.action != "set-field":
+        return effect
+    name = "" if effect.kind == "never" else effect.name
+    return replace(effect, name=name, consents=frozenset({name} - {""}))
+
+
+def issue_permit(effects: Sequence[Effect], allowed: Collection[str] = ()) -> Permit:
+    """Return the permit for all changes without a refusal. Raises BevelError if one is refused."""
+    refusals = judge(effects, allowed)
+    enforce(refusals)
+    grants = {(_VERBS[effect.action], step) for effect in effects if effect.action in _VERBS for step in effect.steps}
+    for refusal in refusals:
+        for step in refusal.effect.steps:  # what stays also keeps its data
+            grants -= {(_VERBS[refusal.effect.action], step), ("delete", step)}
+    return Permit(frozenset(grants))
+
+
+def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
+    """Return one error with every refused change and every consent that is needed; None if the command can go on."""
+    refused = sorted((v for v in refusals if v.row.outcome == "refuse"), key=lambda refusal: TABLE.index(refusal.row))
+    if not refused:
+        return None
+    ways = [way for refusal in refused if refusal.is_about_state for way in refusal.list_ways_out()]
+    others = [refusal for refusal in refused if not refusal.is_about_state]
+    permissions = tuple(dict.fromkeys(refusal.effect.name for refusal in others if refusal.effect.name))
+    ways += [way for refusal in others if refusal.row is others[0].row for way in refusal.list_ways_out(permissions)]
+    reasons = list(dict.fromkeys(refusal.reason for refusal in refused))
+    if len(reasons) > _NAMED:
+        reasons[_NAMED:] = [f"and {len(reasons) - _NAMED} more"]
+    first = refused[0]
+    return BevelError(
+        first.row.code,
+        f"{first.fill(first.row.message)} Nothing was changed.",
+        details=tuple(reasons),
+        remedy=" ".join(dict.fromkeys(way.text for way in sorted(ways, key=lambda way: way.cost))),
+    )
+
+
+def enforce(refusals: Iterable[Refusal]) -> None:
+    """Raises BevelError if a change is refused."""
+    error = make_error(refusals)
+    if error is not None:
+        raise error
+
+
+def list_kept_steps(refusals: Iterable[Refusal], outcomes: Collection[str] = ("keep", "share")) -> frozenset[str]:
+    """Return the ids of the steps that stay, because rows with these outcomes say that others need them."""
+    kept = (refusal.effect for refusal in refusals if refusal.row.outcome in outcomes)
+    return frozenset(step for effect in kept if effect.action == "remove-shared" for step in effect.steps)
+
+
+def describe_kept(refusals: Iterable[Refusal]) -> list[str]:
+    """Return a warning for each change that is left out."""
+    return [f"{refusal.reason} {refusal.remedy}".strip() for refusal in refusals if refusal.row.outcome == "keep"]

@@ -1,0 +1,200 @@
+"""What in the clusters blocks a deployment of a network, whatever its preset changes.
+
+`deploy`, `plan --diff`, `check`, `status` and `diagnose` take this one list to `loss_gate`, so they cannot disagree.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from bevel_tui.network.model import Organization
+from bevel_tui.plan.decide import loss_gate, lost_volumes
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.removal_order import step_object
+from bevel_tui.plan.running import fingerprints, stored_records
+from bevel_tui.plan.running.past import list_other_pasts
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.effects import GENESIS, Effect, Fact
+from bevel_tui.records.labels import NETWORK, STOPPED, UNFINISHED, is_ours
+from bevel_tui.records.objects import (
+    get_labels,
+    get_name,
+    get_spec,
+    get_status,
+    ref_of,
+)
+from bevel_tui.records.shell import kubectl, quoted
+from bevel_tui.records.steps import (
+    ObjectRef,
+    ReleaseStep,
+    Step,
+)
+
+#: `CheckResult.code` by the kind of a refused change; all others are losses
+_CODES = {
+    "use-genesis": "ledger-refused-genesis",
+    "use-unfinished": "ledger-interrupted-backup",
+    "rename-cluster": "ledger-other-cluster",
+    "use-cluster": "ledger-other-cluster",
+    "use-data": "ledger-other-keys",
+}
+
+
+def list_state_effects(proposal: Proposal) -> list[Effect]:
+    """Return the use of what the clusters hold, and the creation of what they have lost."""
+    effects = list(proposal.losses)
+    if begins_new_ledger(proposal.effects):  # it needs nothing of the former one, but the right clusters
+        effects = [replace(each, consents=each.consents | {GENESIS}) if each.name else each for each in effects]
+    effects += _list_refused_genesis(proposal)
+    own = [each for each in proposal.own_organizations if each.cluster not in proposal.running.namesakes]
+    for uses in apply_to_each(lambda organization: _list_uses(proposal, organization), own):
+        effects += uses
+    if proposal.refusals or loss_gate.judge(
+        effects, proposal.command.allowed
+    ):  # a restore may also bring the volumes back
+        return effects
+    return effects + lost_volumes.list_new_ledgers(proposal)
+
+
+def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
+    """Return a failed check for each refusal that follows from the state of the network."""
+    network = proposal.network.name
+    return [
+        CheckResult(
+            id="ledger-organizations",
+            cluster=refusal.effect.cluster,
+            target=f"organization {name}" if (name := refusal.effect.organization) else f"network {network}",
+            status="failed",
+            summary=refusal.fill(refusal.row.message).rstrip("."),
+            code=_CODES.get(refusal.effect.action, "ledger-lost-organization"),
+            evidence=(refusal.reason,),
+            facts={"network": network, "organization": name, "namespace": refusal.effect.namespace},
+            remedy=refusal.remedy,
+        )
+        for refusal in proposal.refusals
+        if refusal.is_about_state
+    ]
+
+
+def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
+    """Return the use of a genesis that no node accepts. A deployment would wait for its nodes in vain."""
+    if proposal.former_state is None:
+        return []
+    running, founding = proposal.running, proposal.former_state.founding
+    first, record = founder(founding), platform(founding.platform.type)
+    if record.genesis_refusal is None or first.cluster not in running.clusters:
+        return []
+    namespace = namespace_of(founding, first)
+    genesis = running.get(first.cluster, ObjectRef("v1", "ConfigMap", f"{record.name}-genesis", namespace))
+    reason = record.genesis_refusal((genesis or {}).get("data") or {})
+    if reason is None:
+        return []
+    if any(
+        get_status(each).get("readyReplicas")
+        for each in running.list(first.cluster, "apps/v1", "StatefulSet", namespace)
+    ):
+        return []
+    use = _describe_use(proposal, first)
+    return [replace(use, action="use-genesis", subject=reason, consents=frozenset({GENESIS}), name=GENESIS)]
+
+
+def _describe_use(proposal: Proposal, organization: Organization) -> Effect:
+    namespace = namespace_of(proposal.network, organization)
+    return Effect(
+        action="use-data",
+        subject=f"{organization.cluster}/{namespace}",
+        cluster=organization.cluster,
+        namespace=namespace,
+        organization=organization.name,
+        words={
+            "network": proposal.network.name,
+            "context": quoted(proposal.running.clusters[organization.cluster].context),
+        },
+    )
+
+
+def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
+    """Return the start of an organization's nodes with the data that its namespace contains."""
+    running, use = proposal.running, _describe_use(proposal, organization)
+    claims = running.list_if_allowed(use.cluster, "v1", "PersistentVolumeClaim", use.namespace)
+    effects = []
+    if unfinished := [get_name(claim) for claim in claims if UNFINISHED in get_labels(claim)]:
+        effects.append(replace(use, action="use-unfinished", subject=", ".join(unfinished), facts=Fact.OTHER_CONTENT))
+    sets = running.list_if_allowed(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
+    if stopped := " ".join(f"statefulset/{get_name(each)}" for each in sets if get_spec(each).get("replicas") == 0):
+        command = f"{kubectl(running.clusters[use.cluster].context, use.namespace)} scale --replicas=1 {stopped}"
+        effects.append(replace(use, action="use-unfinished", subject=stopped, words={"command": command}))
+    use = replace(use, consents=frozenset({organization.name, GENESIS}), name=organization.name)
+    expected = [fingerprints.read_mark(claim)[1] for claim in claims]
+    if _is_recorded(proposal, organization):
+        expected.append(stored_records.recall_fingerprints(running.records).get(organization.name, {}))
+    else:
+        use = replace(use, owner=find_other_owner(proposal, organization))
+    if any(fingerprints.contradicts(keys, proposal.namespace_of(organization).secrets) for keys in expected if keys):
+        use = replace(use, facts=Fact.CONTRADICTS_RECORDS)
+    return [*effects, use]
+
+
+def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
+    """Whether this network's records have the organization in its present place."""
+    past = proposal.former_state
+    joined = past.joined.get(organization.name) if past is not None else None
+    if joined is None or joined.cluster != organization.cluster:
+        return False
+    return namespace_of(proposal.network, joined) == namespace_of(proposal.network, organization)
+
+
+def find_other_owner(proposal: Proposal, organization: Organization) -> str:
+    """Return the other network whose keys or volumes are in the places of an organization's; empty if there is none.
+
+    The fingerprints on the data name its network. Without them, the label of the namespace names the network that created
+    it. Networks can share a namespace, and users can create it, so the founding records decide among several.
+    """
+    network, namespace = proposal.network.name, proposal.namespace_of(organization)
+    manifest = namespace.manifest
+    if manifest is None or organization.state != "new":
+        return ""
+    if marked_networks := _find_marked_networks(proposal, organization):
+        return "" if network in marked_networks else min(marked_networks)
+    if is_ours(manifest, network):
+        return ""
+    creator = get_labels(manifest).get(NETWORK, "") if is_ours(manifest) else ""
+    claimants = [
+        past.founding.name
+        for past in list_other_pasts(proposal.running, organization.cluster)
+        if past.founding.platform.type == proposal.network.platform.type
+        and namespace.name in {namespace_of(past.founding, joined) for joined in past.joined.values()}
+    ]
+    if _is_recorded(proposal, organization):
+        owner = creator if creator in claimants else ""
+    elif any(revisions[-1].network == network for revisions in namespace.releases.values()):
+        owner = ""
+    else:
+        owner = creator or next(iter(claimants), "")
+    return owner if owner and has_data(proposal.running, proposal.plan.steps, organization) else ""
+
+
+def _find_marked_networks(proposal: Proposal, organization: Organization) -> set[str]:
+    """Return the networks in the fingerprints of the keys and claims that an organization would use."""
+    running, namespace = proposal.running, proposal.namespace_of(organization)
+    claims = running.list_if_allowed(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
+    networks = {
+        ref_of(obj): network for obj in (*namespace.secrets, *claims) if (network := fingerprints.read_mark(obj)[0])
+    }
+    own_refs: set[ObjectRef | None] = set()
+    for step in proposal.plan.steps if networks else ():
+        if step.organization == organization.name:
+            own_refs.add(step_object(step))
+            if isinstance(step, ReleaseStep):
+                own_refs.update(running.claims_of(step), (product.ref for product in step.produces))
+    return {network for ref, network in networks.items() if ref in own_refs}
+
+
+def has_data(running: Running, steps: Iterable[Step], organization: Organization) -> bool:
+    """Whether volumes or keys of an organization's releases exist."""
+    return any(apply_to_each(running.has_data, (step for step in steps if step.organization == organization.name)))

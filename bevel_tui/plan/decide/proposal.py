@@ -1,0 +1,129 @@
+"""What `decide` is asked, and what it answers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Literal
+
+from bevel_tui.kube.permit import Permit
+from bevel_tui.network.history import Past
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.loss_gate import Refusal
+from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
+from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.running.running import Running, RunningNamespace
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import (
+    Step,
+)
+
+#: creates the plan of a network with its past
+Planner = Callable[[Network, Past | None], Plan]
+#: ``read`` only wants the plan of what runs. ``operate`` is for other commands that change clusters, such as a backup: they
+#: must be the recorded ones. ``check`` also reports each state that would block a deployment
+CommandName = Literal["deploy", "destroy", "check", "operate", "read"]
+
+
+def remember_plans() -> Planner:
+    """Return a planner that builds each plan once. A command decides several times, mostly with the same plans."""
+    known: list[tuple[object, Plan]] = []
+
+    def plan_network(network: Network, past: Past | None) -> Plan:
+        key = (network, past, past and past.leaving)
+        plan = next((plan for known_key, plan in known if known_key == key), None)
+        if plan is None:
+            plan = build(network, past)
+            known.append((key, plan))
+        return plan
+
+    return plan_network
+
+
+@dataclass(frozen=True, slots=True)
+class Command:
+    """What the user asks for. The fields are those of `RunOptions` that a decision depends on."""
+
+    name: CommandName
+    #: the values of ``--allow-destructive``
+    allowed: tuple[str, ...] = ()
+    #: the clusters that are gone for ever
+    forgotten: tuple[str, ...] = ()
+    purge: bool = False
+    close: bool = False
+    has_own_charts: bool = False
+    #: a plan of the caller, which is used unchanged
+    plan: Plan | None = None
+    planner: Planner = field(default_factory=remember_plans, compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Proposal:
+    """What a command would do, and why it must not. Nothing may be executed before `enforce` has returned."""
+
+    command: Command
+    running: Running
+    #: the preset, with what it leaves to the running network: defaults, domains and sizes
+    network: Network
+    plan: Plan
+    #: the other networks in these clusters
+    shared: OtherNetworks = field(default_factory=OtherNetworks)
+    #: the permanent facts before the command (None for a new network), and those that the plan was made with
+    former_state: Past | None = None
+    new_state: Past | None = None
+    #: the steps of the last deployment
+    former_steps: tuple[Step, ...] = ()
+    #: whether all ledger releases among them are deployed
+    was_deployed: bool = False
+    #: the former steps that the plan lacks or rebuilds
+    removals: RemovalSteps = field(default_factory=RemovalSteps)
+    #: the steps that the command removes, and whose objects exist
+    removed: tuple[Step, ...] = ()
+    #: what happens to the ledger, in its words
+    effects: tuple[Effect, ...] = ()
+    #: keys that the records know and the clusters lack
+    losses: tuple[Effect, ...] = ()
+    #: the effects that the gate refuses, or leaves out
+    refusals: tuple[Refusal, ...] = ()
+    #: why the network cannot share its clusters with another one
+    conflict: BevelError | None = None
+    #: the steps that may create keys, uninstall or delete. Empty if the command is refused
+    permit: Permit = field(default_factory=Permit)
+    #: the organizations that revoke certificates or compare their revocation lists, each with its cluster
+    revoking: Mapping[str, str] = field(default_factory=dict)
+    notices: tuple[Notice, ...] = ()
+
+    @property
+    def own_organizations(self) -> list[Organization]:
+        """The organizations of this operator whose clusters are connected."""
+        return [each for each in self.network.organizations if each.managed and each.cluster in self.running.clusters]
+
+    @property
+    def all_steps(self) -> tuple[Step, ...]:
+        """The steps of the plan, and those of the last deployment that it lacks."""
+        planned_ids = {step.id for step in self.plan.steps}
+        return (*self.plan.steps, *(step for step in self.former_steps if step.id not in planned_ids))
+
+    @property
+    def error(self) -> BevelError | None:
+        """One error with every reason why the command is refused. None if it may be executed."""
+        return self.conflict or loss_gate.make_error(self.refusals)
+
+    def namespace_of(self, organization: Organization) -> RunningNamespace:
+        """What an organization's namespace contains."""
+        return self.running.namespace(organization.cluster, namespace_of(self.network, organization))
+
+    def judge(self, effects: Iterable[Effect]) -> Proposal:
+        """The proposal with the gate's refusals of further effects."""
+        return replace(self, refusals=(*self.refusals, *loss_gate.judge(effects, self.command.allowed)))
+
+    def enforce(self) -> None:
+        """Raises BevelError if the command is refused."""
+        if (error := self.error) is not None:
+            raise error

@@ -1,0 +1,91 @@
+"""Clusters with one node, such as kind or minikube on a laptop, for which the defaults of production do not work.
+
+A new network gets the small size if the node lacks room; its record keeps that. A disruption budget would block the
+drain for ever, because an evicted pod finds no other node. So it permits all evictions, until the first deployment after
+the cluster has grown. What the preset states stays, and so does everything if the user cannot list nodes.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from itertools import product
+
+from bevel_tui.gateways import ambassador
+from bevel_tui.network.defaults import with_small_size
+from bevel_tui.plan import policy_chart
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.footprint import footprint
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.pod_settings import has_restricted_pods
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice
+from bevel_tui.records.objects import (
+    Object,
+    get_status,
+)
+from bevel_tui.records.quantities import number
+from bevel_tui.records.steps import (
+    ReleaseStep,
+)
+
+#: the part of a node for the network's requests; Kubernetes' own pods and the Jobs need the rest
+_USABLE = 0.6
+
+
+def choose_small_sizes(proposal: Proposal) -> Proposal:
+    """Return the proposal for a new network, with the small size in each cluster whose only node lacks room."""
+    network = proposal.network
+    if not has_restricted_pods(network) or network.pods.size is not None:
+        return proposal
+    names = [cluster.name for cluster in network.clusters if not cluster.pods.size]
+    only_nodes = apply_to_each(lambda name: _find_only_node(proposal.running, name), names)
+    small = [
+        name for name, node in zip(names, only_nodes, strict=True) if node and _lacks_room(node, proposal.plan, name)
+    ]
+    if not small:
+        return proposal
+    notices = (
+        Notice(
+            level="warning",
+            cluster=name,
+            text=f"The only node of cluster {name} lacks room for the production size, so its pods and volumes get the "
+            "small size. To decide yourself, set `pods.size` in the preset.",
+        )
+        for name in small
+    )
+    network = with_small_size(network, set(small))
+    plan = proposal.command.planner(network, None)
+    return replace(proposal, network=network, plan=plan, notices=(*proposal.notices, *notices))
+
+
+def _lacks_room(node: Object, plan: Plan, cluster: str) -> bool:
+    needs, room = footprint(plan).get(cluster), get_status(node).get("allocatable") or {}
+    requests = {} if needs is None else {"cpu": needs.millicores / 1000, "memory": needs.memory}
+    return any(amount > _USABLE * (number(room.get(name)) or float("inf")) for name, amount in requests.items())
+
+
+def lift_budgets(proposal: Proposal) -> Proposal:
+    """Return the proposal in which the default disruption budgets of single nodes permit all evictions."""
+    network, steps = proposal.network, proposal.plan.steps
+    budgets = [
+        (step, chart)
+        for step, chart in product(steps, (policy_chart, ambassador))
+        if isinstance(step, ReleaseStep) and step.managed and chart.has_budget(step)
+        if not network.pods.disruption_budget and not network.cluster(step.cluster).pods.disruption_budget
+    ]
+    only_nodes = apply_to_each(lambda budget: _find_only_node(proposal.running, budget[0].cluster), budgets)
+    lifted = {
+        step.id: chart.lift_budgets(step) for (step, chart), node in zip(budgets, only_nodes, strict=True) if node
+    }
+    if not lifted:
+        return proposal
+    return replace(proposal, plan=replace(proposal.plan, steps=tuple(lifted.get(step.id, step) for step in steps)))
+
+
+def _find_only_node(running: Running, cluster: str) -> Object | None:
+    try:
+        machines = running.list(cluster, "v1", "Node") if cluster in running.clusters else ()
+    except BevelError:
+        return None
+    return machines[0] if len(machines) == 1 else None

@@ -1,0 +1,253 @@
+"""The permanent facts of a network, from its records or, without them, from what else the clusters show.
+
+This is the edge at which the stored format (`network.history.Past`) is read. The functions raise BevelError for unreadable
+records, and as `Running` does.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+
+from bevel_tui.kube.readiness import judge_readiness
+from bevel_tui.network.defaults import assume_running, resolve_defaults
+from bevel_tui.network.history import Past, of_data
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.questions import ImportedBundles, ReleaseValues
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.permanent_facts import Installed, Stage
+from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.objects import (
+    get_name,
+)
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import (
+    ObjectRef,
+    ReleaseStep,
+    Step,
+)
+
+#: roles of nodes in the genesis, or known to all others; these nodes cannot be added by the first deployment
+_KNOWN_BY_ALL = frozenset({"validator", "orderer", "steward", "notary"})
+_UNKNOWN = Installed("begun")
+
+
+def recall_past(network: Network, running: Running) -> Past | None:
+    """Return the past of a network; None if the ledger has not been founded yet.
+
+    A ledger that was founded stays founded, although its genesis may be lost.
+    """
+    stored = running.records.values()
+    founding_records = stored_records.select_latest((each.founding, each.founding_backup) for each in stored)
+    applied = stored_records.find_applied_network(network.name, stored)
+    past: Past | None
+    if founding_records:
+        try:
+            # All clusters get the same data before any change. After an interruption, some have an older version. The
+            # missing parts are then determined again, with the same result.
+            inventory = stored_records.select_inventory(stored)
+            past = stored_records.parse_founding(founding_records[0], network.name, inventory)
+        except stored_records.UNREADABLE as error:
+            raise stored_records.describe_unreadable(network.name, error) from None
+    elif applied is not None:
+        past = presume_exposure(replace(Past.of(applied), created=None), running)
+    else:
+        bundled = running.answer(ImportedBundles(network.name)).founding
+        past = read_bundled_past(bundled, network) or _presume_adopted(network, running)
+    if past is None:
+        return None
+    if applied is None:
+        past = stored_records.add_joined(past, network)
+    created = past.created if past.created is not None else _presume_created(past, running, applied)
+    is_founded = founder(past.founding).name in created or has_genesis(past.founding, running)
+    return replace(past, created=created) if is_founded else None
+
+
+def resolve_recorded(network: Network, past: Past | None, running: Running) -> Network:
+    """Return the network with the defaults of its past, or of a first deployment that did not reach the genesis."""
+    if past is not None:
+        return resolve_defaults(network, past.deployed, past.founding)
+    return resolve_defaults(network, stored_records.find_applied_network(network.name, running.records.values()))
+
+
+def list_other_pasts(running: Running, cluster: str) -> list[Past]:
+    """Return the other networks that have a founding record in a cluster, also after `destroy`."""
+    pasts = []
+    for name, stored in stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME)).items():
+        if name != running.network and stored.founding:
+            with contextlib.suppress(*stored_records.UNREADABLE):
+                pasts.append(
+                    stored_records.parse_founding(stored.founding, name, stored_records.select_inventory([stored]))
+                )
+    return pasts
+
+
+def has_genesis(founding: Network, running: Running) -> bool:
+    """Whether the ledger has a genesis: its genesis release exists, or objects of a removed one.
+
+    A platform without a genesis release is founded with its first release.
+    """
+    first = founder(founding)
+    if first.cluster not in running.clusters:
+        return True
+    planned, namespace = releases(founding, first), namespace_of(founding, first)
+    installed = running.namespace(first.cluster, namespace).releases
+    for release in [each for each in planned if each.role == "genesis"] or planned[:1]:
+        if any(revision.status in {"deployed", "superseded"} for revision in installed.get(release.name, ())):
+            return True
+    record = platform(founding.platform.type)
+    names = (f"{record.name}-genesis", *record.genesis_objects(founding))
+    return any(
+        apply_to_each(lambda name: running.get(first.cluster, ObjectRef("v1", "ConfigMap", name, namespace)), names)
+    )
+
+
+def list_newest_revisions(network: Network, running: Running) -> dict[str, list[Record]]:
+    """Return the newest revision of each release in the namespaces of this operator, by organization."""
+    own = [each for each in network.organizations if each.managed and each.cluster in running.clusters]
+    found = apply_to_each(lambda each: running.namespace(each.cluster, namespace_of(network, each)).releases, own)
+    return {
+        organization.name: [revisions[-1] for revisions in installed.values()]
+        for organization, installed in zip(own, found, strict=True)
+    }
+
+
+def presume_defaults(network: Network, running: Running) -> Network:
+    """Return a running network without records, resolved with the defaults that Helm's records show."""
+    revisions = [revision for each in list_newest_revisions(network, running).values() for revision in each]
+    return (
+        resolve_defaults(network) if any(each.has_current_defaults for each in revisions) else assume_running(network)
+    )
+
+
+def presume_exposure(past: Past, running: Running) -> Past:
+    """Return a past that was not recorded, with the exposure that Helm's records show."""
+    open_names = {
+        name
+        for name, revisions in list_newest_revisions(past.applied, running).items()
+        if revisions and not any(revision.is_closed for revision in revisions)
+    }
+    return past.with_exposure(open_names, None)
+
+
+def _presume_created(past: Past, running: Running, applied: Network | None) -> frozenset[str]:
+    """Return the organizations that had their keys according to the records of an earlier version, which did not name them.
+
+    These are all, unless its last run was interrupted. Then those that this run added may not exist yet.
+    """
+    first = founder(past.founding)
+    is_without_genesis = not has_genesis(past.founding, running)
+    if is_without_genesis and running.namespace(first.cluster, namespace_of(past.founding, first)).releases:
+        return frozenset()  # the first deployment failed early
+    marks = set(running.pending_checks.values())
+    if applied is None or not marks:
+        return frozenset(organization.name for organization in past.applied.organizations)
+    if stored_records.TRANSACTION in marks:  # the first deployment
+        return frozenset()
+    return frozenset(organization.name for organization in past.founding.organizations)
+
+
+def _presume_adopted(network: Network, running: Running) -> Past | None:
+    """Return the past of a network that another program deployed: its existing organizations.
+
+    Raises BevelError(PRESET_INVALID) if the preset has more validators or orderers than are running, because it is then
+    unknown which of them the genesis contains.
+    """
+    existing = tuple(organization for organization in network.organizations if organization.state == "existing")
+    if not existing or existing[0] != founder(network):
+        return None
+    founding = network.model_copy(update={"organizations": existing})
+    connected = [organization for organization in existing if organization.cluster in running.clusters]
+    missing = apply_to_each(lambda organization: _list_missing_nodes(founding, organization, running), connected)
+    if any(missing):
+        raise BevelError(
+            Code.PRESET_INVALID,
+            f"bevel-tui does not manage network {network.name} yet, and the preset has more nodes than the running "
+            f"network.",
+            details=tuple(sentence for sentences in missing for sentence in sentences),
+            remedy="First deploy the preset exactly as `bevel-tui adopt` generated it. Then add nodes.",
+        )
+    return replace(Past.of(founding), created=frozenset(organization.name for organization in existing))
+
+
+def _list_missing_nodes(founding: Network, organization: Organization, running: Running) -> list[str]:
+    namespace, names = namespace_of(founding, organization), platform(founding.platform.type).names()
+    installed = running.namespace(organization.cluster, namespace).releases
+    absent = [r for r in releases(founding, organization) if r.role in _KNOWN_BY_ALL and r.name not in installed]
+    # Argo CD applies releases without Helm's records
+    sets = running.list(organization.cluster, "apps/v1", "StatefulSet", namespace) if absent else ()
+    workloads = {("StatefulSet", get_name(stateful_set)) for stateful_set in sets}
+    return [
+        f"{organization.name}: {release.role} {release.name} is not running in namespace {namespace}"
+        for release in absent
+        if workloads.isdisjoint((kind, name) for kind, name, _ in names.object_names(founding, release))
+    ]
+
+
+def read_bundled_past(memory: Mapping[str, str], network: Network) -> Past | None:
+    """Return the past from a bundle. The preset determines which organizations this operator manages.
+
+    None if the bundle contains no past. Raises BevelError if it is unreadable or belongs to another network.
+    """
+    if not memory:
+        return None
+    try:
+        if "running.yaml" in memory:  # the others may have upgraded since the founding
+            network = resolve_defaults(network, parse_stored(memory["running.yaml"], source="the bundle"))
+        past = of_data(memory, network)
+    except stored_records.UNREADABLE as error:
+        raise BevelError(
+            Code.HANDOFF_REFUSED, "The recorded state in the bundle cannot be read.", details=(str(error),)
+        ) from None
+    founding = past.founding
+    if (founding.name, founding.platform.type) != (network.name, network.platform.type):
+        raise BevelError(
+            Code.HANDOFF_REFUSED, f"The bundle contains the recorded state of another network, {founding.name}."
+        )
+    own_organizations = {organization.name for organization in network.organizations if organization.managed}
+    organizations = tuple(o.model_copy(update={"managed": o.name in own_organizations}) for o in founding.organizations)
+    created = (past.created or frozenset()) - own_organizations  # only their clusters know whether these have keys
+    # the operator has no records of its own yet, so its organizations are new, whatever version the founder runs
+    past = past.with_exposure({o.name for o in network.organizations if o.managed and o.is_closed}, "closed")
+    return replace(past, founding=founding.model_copy(update={"organizations": organizations}), created=created)
+
+
+def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stage = "settled") -> Past:
+    """Return `past` with what has happened of its `steps`. This is needed while the records call a deployment incomplete."""
+    if platform(past.founding.platform.type).history() is None:
+        return past.settle({}, stage)
+    own_steps = [step for step in steps if isinstance(step, ReleaseStep) and step.organization is not None]
+    states = apply_to_each(lambda step: _judge_progress(step, running, stage), own_steps)
+    installed = {step.organization for step, state in zip(own_steps, states, strict=True) if state.progress != "absent"}
+    # the releases of an organization that had its keys were removed or lost, and no longer tell what they did
+    vanished = {
+        o.name for o in past.applied.organizations if past.created is None or o.name in past.created
+    } - installed
+    return past.settle(
+        {
+            step.id: _UNKNOWN if step.organization in vanished else state
+            for step, state in zip(own_steps, states, strict=True)
+        },
+        stage,
+    )
+
+
+def _judge_progress(step: ReleaseStep, running: Running, stage: Stage) -> Installed:
+    if step.cluster not in running.clusters or not step.managed:
+        return _UNKNOWN
+    revisions = running.revisions(step)
+    if not revisions:
+        return Installed("absent")
+    if stage == "complete" and not step.later:
+        return Installed("done", step.values)
+    jobs = [item.ref for item in step.expects if item.ref.kind == "Job" and not item.hook]
+    has_succeeded = all(judge_readiness("Job", running.find(step.cluster, job)).state == "ready" for job in jobs)
+    values = running.answer(ReleaseValues(step.cluster, str(step.namespace), revisions[-1].secret))
+    return Installed("done" if has_succeeded and revisions[-1].status == "deployed" else "begun", values)

@@ -1,0 +1,83 @@
+"""Which images have opened a node's volumes. The pod shows this while it exists; an annotation keeps it on the claims.
+
+So the fact lives as long as the data: it outlasts `destroy`, and a restored volume brings its own. Before a run changes a
+node, it adds the images that may open the volume. The pod later shows whether they did.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from bevel_tui.records.objects import Object, get_annotations, get_spec, get_status
+
+ANNOTATION = "bevel-tui.dev/opened-by"
+
+#: pairs (name of a container, image)
+Images = frozenset[tuple[str, str]]
+
+
+@dataclass(frozen=True, slots=True)
+class VolumeMark:
+    """`opened` have started with the volume. Of `possible`, this is unknown."""
+
+    opened: Images = frozenset()
+    possible: Images = frozenset()
+
+    def expect(self, planned: Images) -> VolumeMark:
+        """The mark before a change to these images."""
+        return VolumeMark(self.opened, (self.possible | planned) - self.opened)
+
+
+def list_images(pod_spec: Object) -> Images:
+    """Return the images of the long-running containers."""
+    return frozenset((str(each["name"]), str(each.get("image", ""))) for each in pod_spec.get("containers") or ())
+
+
+def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
+    """Return what the claim and its pod show together. None if neither tells anything."""
+    stored = _parse(get_annotations(claim).get(ANNOTATION))
+    if pod is None:
+        return stored
+    statuses = {status.get("name"): status for status in get_status(pod).get("containerStatuses") or ()}
+    started = frozenset(pair for pair in list_images(get_spec(pod)) if _has_started(statuses.get(pair[0], {})))
+    if stored is None:
+        return VolumeMark(started) if started else None
+    # A ready container can read the data, whichever image wrote it. A possible image has started in the pod, or not yet.
+    earlier = frozenset(pair for pair in stored.opened if not statuses.get(pair[0], {}).get("ready"))
+    return VolumeMark(earlier | started)
+
+
+def format_mark(mark: VolumeMark) -> str:
+    """Return the value of the annotation."""
+    return json.dumps({"opened": sorted(mark.opened), "possible": sorted(mark.possible)}, separators=(",", ":"))
+
+
+def find_pod(claim: Object, pods: Iterable[Object]) -> Object | None:
+    """Return the pod of a StatefulSet that uses the claim. Jobs, such as those of a backup, do not count."""
+    name = claim["metadata"]["name"]
+    return next((pod for pod in pods if name.endswith(f"-{pod['metadata']['name']}")), None)
+
+
+def _has_started(status: Object) -> bool:
+    state = status.get("state") or {}
+    return bool("running" in state or "terminated" in state or status.get("lastState") or status.get("restartCount"))
+
+
+def _parse(text: str | None) -> VolumeMark | None:
+    try:
+        document = json.loads(text or "")
+        opened, possible = (
+            frozenset((str(container), str(image)) for container, image in document[key])
+            for key in ("opened", "possible")
+        )
+    except (ValueError, KeyError, TypeError):
+        return None
+    return VolumeMark(opened, possible)
+
+
+def is_claim_of(claim: str, stateful_set: str) -> bool:
+    """Whether Kubernetes would give this name to a claim of the StatefulSet."""
+    return re.fullmatch(rf".+-{re.escape(stateful_set)}-\d+", claim) is not None

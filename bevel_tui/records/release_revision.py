@@ -1,0 +1,76 @@
+"""A revision of a Helm release. It stands apart from the code that reads it, so that pure decisions can import it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+
+from bevel_tui.records.labels import (
+    CHART,
+    CLOSED,
+    DEFAULTS,
+    DIGEST,
+    ENV_STAMP,
+    NETWORK,
+    PATCHED,
+    TAKEN_OVER,
+    read_stored_revisions,
+)
+from bevel_tui.records.objects import Object
+
+#: selects the Secrets in which Helm stores its releases
+HELM_RECORDS = "owner=helm"
+_RELEASE_PREFIX = "sh.helm.release.v1."
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """One revision of a release, read from the labels of its Secret. `modified` is in seconds since the epoch.
+
+    `taken_over` means that bevel-tui did not install the release, but upgraded it later.
+    """
+
+    revision: int
+    status: str
+    secret: str
+    digest: str | None = None
+    network: str | None = None
+    modified: float | None = None
+    taken_over: bool = False
+    is_closed: bool = False
+    #: it was planned with `defaults: 2026`
+    has_current_defaults: bool = False
+    has_chart_label: bool = False
+    patched_digest: str | None = None
+    env_stamp: str | None = None
+    #: of its patches and corrections, by their names
+    revisions: Mapping[str, int] = field(default_factory=dict, hash=False)
+
+
+def group_revisions(secrets: Iterable[Object]) -> dict[str, tuple[Record, ...]]:
+    """Return the revisions of each release, the oldest first. Only the labels of Helm's Secrets are read."""
+    records_by_release: dict[str, list[Record]] = {}
+    for secret in secrets:
+        meta = secret["metadata"]
+        labels = meta.get("labels") or {}
+        if not meta["name"].startswith(_RELEASE_PREFIX) or "name" not in labels:
+            continue
+        stamp = labels.get("modifiedAt") or labels.get("createdAt")
+        records_by_release.setdefault(labels["name"], []).append(
+            Record(
+                revision=int(labels.get("version") or 0),
+                status=str(labels.get("status") or "unknown"),
+                secret=meta["name"],
+                digest=labels.get(DIGEST),
+                network=labels.get(NETWORK),
+                modified=float(stamp) if stamp and stamp.isdigit() else None,
+                taken_over=TAKEN_OVER in labels,
+                is_closed=CLOSED in labels,
+                has_current_defaults=DEFAULTS in labels,
+                has_chart_label=CHART in labels,
+                patched_digest=labels.get(PATCHED),
+                env_stamp=labels.get(ENV_STAMP),
+                revisions=read_stored_revisions(labels),
+            )
+        )
+    return {name: tuple(sorted(records, key=lambda r: r.revision)) for name, records in records_by_release.items()}
