@@ -9,7 +9,6 @@ from bevel_tui.export.releases import Work, export_values, release_folder, value
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import DnsStep, HandoffStep, KeysStep, SecretValue
-from bevel_tui.views.state_labels import plural
 
 TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
 
@@ -56,8 +55,8 @@ def render_readme(work: Work, engine: str, *, repository: str, branch: str, stor
     start = _START[engine].format(repository=repository, branch=branch, bootstrap=bootstrap)
     parts = [
         f"# {network.name} for {TITLES[engine]}\n",
-        f"Written by bevel-tui from the plan for a {network.platform.type} network: {plural(len(work.releases), 'release')} in "
-        f"{plural(len(work.clusters()), 'cluster')}. `charts/` contains a copy of each release's chart, with its "
+        f"Written by bevel-tui from the plan for a {network.platform.type} network "
+        f"(releases: {len(work.releases)}, clusters: {len(work.clusters())}). `charts/` contains a copy of each release's chart, with its "
         "dependencies and patches. Files from other releases are added during the deployment. "
         "The exported files contain no secrets.\n",
         _NEEDS[engine],
