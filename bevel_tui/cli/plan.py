@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -111,13 +112,13 @@ def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
     """Say on stderr what is open to strangers, because an unchanged preset leaves it so."""
     from bevel_tui.api.evidence import read_exposure_warnings
     from bevel_tui.output.text_stream import Paper
+    from bevel_tui.views.problems import from_check, merge_equal
 
     warnings = asyncio.run(read_exposure_warnings(network, kubeconfig))
     paper = Paper(sys.stderr)
-    for warning in warnings:
-        paper.line(f"warning [{warning.code}]: {warning.facts['organization']}: {warning.summary}")
-    for remedy in dict.fromkeys(" ".join(filter(None, (warning.remedy, warning.command))) for warning in warnings):
-        paper.line(f"  remedy: {remedy}")
+    problems = [replace(from_check(warning), places=(warning.facts["organization"],)) for warning in warnings]
+    for problem in merge_equal(problems):
+        paper.problem(problem, evidence=False, heading=(f"warning [{problem.code}]: ", "yellow"))
 
 
 def _print_plan(network: Network, output: str) -> None:

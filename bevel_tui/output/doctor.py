@@ -6,8 +6,9 @@ import json
 from collections.abc import Sequence
 
 from bevel_tui.output.text_stream import Paper
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.survey import Answer
-from bevel_tui.views.state_labels import glyph, plural, style, word
+from bevel_tui.views.state_labels import glyph, join_words, plural, style, word
 
 
 def text(paper: Paper, answers: Sequence[Answer]) -> None:
@@ -18,12 +19,9 @@ def text(paper: Paper, answers: Sequence[Answer]) -> None:
         for answer in answers:
             if answer.topic != topic:
                 continue
-            paper.line(
-                (f"  {glyph(answer.status, unicode=paper.unicode)} {word(answer.status):<7}  ", style(answer.status)),
-                f"{answer.subject:<{min(width, 30)}}  {answer.summary}",
-            )
-            if answer.remedy:
-                paper.line(f"      remedy: {answer.remedy}")
+            sign = (f"{glyph(answer.status, unicode=paper.unicode)} {word(answer.status):<7}  ", style(answer.status))
+            sentence = f"{answer.subject:<{min(width, 30)}}  {answer.summary}"
+            paper.problem(Problem(sentence, answer.remedy or ""), heading=sign, indent=2)
     paper.line("")
     paper.line(_conclusion(answers))
 
@@ -33,8 +31,13 @@ def _conclusion(answers: Sequence[Answer]) -> str:
     bad = sum(answer.status == "failed" for answer in answers)
     if bad:
         return f"{plural(bad, 'problem')} to fix before you deploy."
-    if any(answer.subject == "contexts" and answer.status == "warning" for answer in answers):
-        return "This machine is ready, but no cluster is configured. To rehearse: bevel-tui deploy --preset besu-two-clusters --sandbox"
+    warnings = [answer for answer in answers if answer.status == "warning"]
+    rehearsal = " To rehearse: bevel-tui deploy besu-two-clusters --sandbox"
+    has_no_cluster = any(answer.subject == "contexts" for answer in warnings)
+    if topics := [*dict.fromkeys(answer.topic for answer in warnings if answer.subject != "contexts")]:
+        return f"Before you deploy, read the warnings about {join_words(topics)}.{rehearsal if has_no_cluster else ''}"
+    if has_no_cluster:
+        return f"This machine is ready, but no cluster is configured.{rehearsal}"
     return "This machine is ready to deploy."
 
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from xml.etree import ElementTree
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import about, ordered
+from bevel_tui.views.problems import format_problem, from_check
 from bevel_tui.views.state_labels import clean
 
 
@@ -44,10 +46,8 @@ def _add_case(suite: ElementTree.Element, result: CheckResult) -> None:
         name=clean(result.target) + vantage,
         time=f"{result.duration:.3f}",
     )
-    details = [about(result), *result.evidence]
-    details += [f"remedy: {result.remedy}"] if result.remedy else []
-    details += [f"run: {result.command}"] if result.command else []
-    body = "\n".join(clean(line) for line in details)
+    problem = replace(from_check(result), cause=about(result), places=())
+    body = "\n".join(map(clean, format_problem(problem, evidence=True).splitlines()))
     if result.status == "failed":
         ElementTree.SubElement(case, "failure", type=result.code or result.id, message=clean(about(result))).text = body
     elif result.status == "skipped":

@@ -88,9 +88,11 @@ def list_rows_by_origin(checks: Sequence[CheckResult], *, is_running: bool = Fal
     for check in sorted(checks, key=lambda check: (check.vantage != HERE, check.vantage, check.cluster, place(check))):
         if check.id != "ledger-works":
             by_origin.setdefault(check.vantage, []).append(check)
-    rows_by_origin = {}
+    rows_by_origin: dict[str, list[HostRow]] = {}
     for origin, results in by_origin.items():
         rows = _list_local_rows(results, is_running) if origin == HERE else _list_pod_rows(results)
+        addresses = {row.key: row.addresses for row in rows_by_origin.get(HERE, ())}
+        rows = [replace(row, addresses=addresses.get(row.key, row.addresses)) for row in rows]
         rows_by_origin[origin] = _sort_rows([*rows, *_list_other_problems(results, rows)])
     return rows_by_origin
 

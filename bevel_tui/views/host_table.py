@@ -162,8 +162,8 @@ def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canv
         sign,
         (canvas.column(label, name_width) + "  ", emphasis if is_bad(row.state) else ""),
         *cells,
-        (canvas.column(row.answer, answer_width), emphasis),
-        (f"{time:>{_TIME}}", "dim"),
+        (canvas.column(row.answer, answer_width) if time else row.answer, emphasis),
+        (f"{time:>{_TIME}}" if time else "", "dim"),
     )
 
 

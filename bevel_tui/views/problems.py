@@ -67,7 +67,7 @@ def from_check(check: CheckResult) -> Problem:
         check.remedy or "",
         code=check.code or "",
         severity="error" if check.status == "failed" else "warning",
-        places=() if check.target in check.summary else (check.target,),
+        places=() if check.target in check.summary or check.category == "clusters" else (check.target,),
         evidence=check.evidence,
         command=check.command or "",
     )

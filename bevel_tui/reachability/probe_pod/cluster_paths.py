@@ -273,13 +273,17 @@ def _locate_failure(
 
 
 def _describe_failure(pattern: Pattern, cluster: str, to: str, wrong: Sequence[Trouble], sharing: Sequence[str]) -> str:
-    first = wrong[0].words + (f" (and {len(wrong) - 1} more)" if len(wrong) > 1 else "")
+    kind, _, address = wrong[0].key.partition(" ")
+    # a port is closed for all names behind it, so the name of the first one would mislead
+    first = f"{address}: {wrong[0].words.rpartition(': ')[2]}" if kind == "tcp" else wrong[0].words
+    first += f" (and {len(wrong) - 1} more)" if len(wrong) > 1 else ""
     if pattern == "everywhere":
-        return f"fails from everywhere, including this machine: {first}"
+        return f"neither pods in {cluster} nor this machine can reach {to}: {first}"
     if pattern == "hairpin":
         return f"hairpin: pods in {to} cannot reach their own gateway at its external address: {first}"
-    place = f"inside {', '.join(sharing)}" if len(sharing) > 1 else f"only inside {cluster}"
-    return f"fails {place}, but works from this machine: {first}"
+    others = [name for name in sharing if name != cluster]
+    also = f"; the same from {', '.join(others)}" if others else ""
+    return f"pods in {cluster} cannot reach {to}, but this machine can: {first}{also}"
 
 
 def _choose_remedy(pattern: Pattern, look: Look, to: str, wrong: Sequence[Trouble]) -> str:

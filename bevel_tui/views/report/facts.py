@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict
 from datetime import UTC, datetime
 from typing import Any
 
@@ -10,9 +11,10 @@ from bevel_tui.records.checks import CATEGORIES
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.host_table import draw_answer, draw_table
+from bevel_tui.views.host_table import draw_answer, draw_table, list_check_problems
 from bevel_tui.views.run_drawing import describe_run
 from bevel_tui.views.run_parts import BAD, StepView
+from bevel_tui.views.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -57,6 +59,7 @@ def of(view: RunView) -> dict[str, Any]:
             check.model_dump(mode="json")
             for check in sorted(view.checks, key=lambda c: (c.cluster, CATEGORIES.index(c.category), c.id, c.target))
         ],
+        "problems": _problem_facts(view),
         "findings": [
             {"step": step, "open": (step, finding) in view.open_findings, **finding.model_dump(mode="json")}
             for step, finding in view.findings
@@ -74,6 +77,14 @@ def of(view: RunView) -> dict[str, Any]:
         "charts": _installed_charts(view),
         "notices": [{"level": notice.level, "step": notice.step, "text": notice.text} for notice in view.notices],
     }
+
+
+def _problem_facts(view: RunView) -> list[dict[str, Any]]:
+    """The open problems of steps and checks, each cause once."""
+    return [
+        {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(problem).items()}
+        for problem in (*list_run_problems(view), *list_check_problems(view.checks))
+    ]
 
 
 def _draw_network(view: RunView) -> list[Line]:

@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from bevel_tui.records.problem import Problem
+from bevel_tui.views.problems import format_problem
 from bevel_tui.views.state_labels import clean, word
 from bevel_tui.views.time_formats import duration
 
@@ -26,8 +28,8 @@ def render(report: dict[str, Any]) -> str:
     """The whole report, with a final newline."""
     parts = [
         _head_section(report),
-        _failures_section(report),
-        _findings_section(report),
+        _problems_section(report),
+        _resolved_section(report),
         _clusters_section(report),
         _endpoints_section(report),
         _checks_section(report),
@@ -62,8 +64,7 @@ def _head_section(report: dict[str, Any]) -> str:
     if report["simulated"]:
         lines += [f"**Simulated** clusters: {text(', '.join(report['simulated']))}. No containers were started.", ""]
     if report["error"]:
-        for paragraph in (*report["error"].splitlines(), *filter(None, [report["remedy"]])):
-            lines += [text(paragraph), ""]
+        lines += [text(report["error"].splitlines()[0]), ""]
     if works := report["ledger"]:
         lines += [f"**Ledger** {word(works['status'])}: {text(works['summary'])}", ""]
     counts = ", ".join(f"{count} {word(state)}" for state, count in report["counts"].items())
@@ -79,28 +80,20 @@ def _head_section(report: dict[str, Any]) -> str:
     return "\n".join([*lines, table(("", ""), [(a, b) for a, b in facts if b not in (None, "")])])
 
 
-def _failures_section(report: dict[str, Any]) -> str:
+def _problems_section(report: dict[str, Any]) -> str:
     lines = []
-    for failure in report["failures"]:
-        lines.append(f"- **{text(failure['step'])}** {word(failure['state'])}: {text(failure['reason'] or '')}")
-        if failure["remedy"]:
-            lines.append(f"  - Remedy: {text(failure['remedy'])}")
-    return _titled_section("Failures", "\n".join(lines))
+    for problem in (Problem(**fields) for fields in report["problems"]):
+        cause, *paragraphs = format_problem(problem, evidence=True).splitlines() or [""]
+        lines.append(f"- **{problem.severity}** {text(problem.code)}: {text(cause)}")
+        lines += [f"  - {text(paragraph.strip().removeprefix('- '))}" for paragraph in paragraphs]
+    return _titled_section("Problems", "\n".join(lines))
 
 
-def _findings_section(report: dict[str, Any]) -> str:
-    lines: list[str] = []
-    for finding in report["findings"]:
-        finding_place = "/".join(
-            str(part) for part in (finding["cluster"], finding["namespace"], finding["kind"], finding["name"]) if part
-        )
-        state = "" if finding["open"] else " (resolved)"
-        lines.append(
-            f"- **{text(finding['code'])}** {finding['severity']}{state}: {text(finding_place)}: {text(finding['cause'])}"
-        )
-        lines.append(f"  - Remedy: {text(finding['remedy'])}")
-        lines += [f"  - {text(line)}" for line in finding["evidence"]]
-    return _titled_section("Findings", "\n".join(lines))
+def _resolved_section(report: dict[str, Any]) -> str:
+    rows = [
+        (f["code"], f["cluster"], f"{f['kind']} {f['name']}", f["cause"]) for f in report["findings"] if not f["open"]
+    ]
+    return _titled_section("Resolved during the run", table(("Code", "Cluster", "Object", "Cause"), rows))
 
 
 def _clusters_section(report: dict[str, Any]) -> str:
@@ -131,14 +124,7 @@ def _checks_section(report: dict[str, Any]) -> str:
         ("Status", "Check", "Cluster", "Target", "From", "Result"),
         [(word(c["status"]), c["id"], c["cluster"], c["target"], c["vantage"], c["summary"]) for c in checks],
     )
-    bad = [c for c in checks if c["status"] in ("failed", "warning")]
-    lines: list[str] = []
-    for check in bad:
-        lines.append(f"- **{text(check['id'])}** {text(check['target'])}: {text(check['summary'])}")
-        if check["remedy"]:
-            lines.append(f"  - Remedy: {text(check['remedy'])}")
-        lines += [f"  - {text(line)}" for line in check["evidence"]]
-    return _titled_section("Checks", "\n\n".join(part for part in (body, "\n".join(lines)) if part))
+    return _titled_section("Checks", body)
 
 
 def _timeline_section(report: dict[str, Any]) -> str:

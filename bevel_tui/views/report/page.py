@@ -10,6 +10,8 @@ from collections.abc import Iterable
 from html import escape
 from typing import Any
 
+from bevel_tui.records.problem import Problem
+from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.markdown import OUTCOMES
 from bevel_tui.views.state_labels import clean, plural, word
 from bevel_tui.views.time_formats import duration
@@ -139,58 +141,18 @@ def _drawing_section(report: dict[str, Any]) -> str:
 
 def _problems_section(report: dict[str, Any]) -> str:
     """Each open problem once, with cause and remedy. The evidence is folded."""
-    cards = []
-    findings = [finding for finding in report["findings"] if finding["open"]]
-    explained = {finding["step"] for finding in findings}
-    if report["error"] and not findings and not report["failures"]:
-        cause, *facts = report["error"].splitlines()
-        cards.append(_problem_card("The run ended early", "", cause, report["remedy"], facts))
-    for finding in findings:
-        place = "/".join(str(part) for part in (finding["cluster"], finding["namespace"]) if part)
-        title = f"{finding['kind']} {finding['name']}"
-        cards.append(
-            _problem_card(
-                title,
-                f"{place}, {finding['code']}",
-                finding["cause"],
-                finding["remedy"],
-                finding["evidence"],
-                finding["severity"],
-            )
-        )
-    for failure in report["failures"]:
-        if failure["step"] not in explained:
-            cards.append(
-                _problem_card(failure["step"], word(failure["state"]), failure["reason"], failure["remedy"], ())
-            )
-    alike: dict[tuple[object, ...], list[dict[str, Any]]] = {}
-    for check in report["checks"]:
-        if check["status"] in ("failed", "warning"):
-            kind = (check["id"], check["cluster"], check["status"], check["remedy"], tuple(check["evidence"]))
-            alike.setdefault(kind, []).append(check)
-    for checks in alike.values():
-        first = checks[0]
-        more = f" and {len(checks) - 1} more" if len(checks) > 1 else ""
-        place = f"check {first['id']}, cluster {first['cluster']}"
-        cards.append(
-            _problem_card(
-                first["target"] + more, place, first["summary"], first["remedy"], first["evidence"], first["status"]
-            )
-        )
-    ordered = sorted(cards, key=lambda card: "bad-edge" not in card)
-    title = "Problems" if any("bad-edge" in card for card in cards) else "Warnings"
-    return f"<h2>{title} ({len(cards)})</h2>\n" + "\n".join(ordered) if cards else ""
+    problems = [Problem(**fields) for fields in report["problems"]]
+    title = "Problems" if any(problem.severity == "error" for problem in problems) else "Warnings"
+    return f"<h2>{title} ({len(problems)})</h2>\n" + "\n".join(map(_problem_card, problems)) if problems else ""
 
 
-def _problem_card(
-    title: str, place: str, cause: str | None, remedy: str | None, evidence: Iterable[str], severity: str = "error"
-) -> str:
-    edge = "warn-edge" if severity in ("warning", "info") else "bad-edge"
-    facts = [("Cause", cause), ("Remedy", remedy)]
-    fact_rows = "".join(f"<dt>{name}</dt><dd>{escape_text(text)}</dd>" for name, text in facts if text)
-    lines = "".join(f"<li>{escape_text(line)}</li>" for line in evidence)
+def _problem_card(problem: Problem) -> str:
+    edge = "bad-edge" if problem.severity == "error" else "warn-edge"
+    cause, *paragraphs = format_problem(problem).splitlines() or [""]
+    body = "".join(f"<p>{escape_text(paragraph.strip())}</p>" for paragraph in paragraphs)
+    lines = "".join(f"<li>{escape_text(line)}</li>" for line in problem.evidence)
     proof = f"<details><summary>Evidence</summary><ul>{lines}</ul></details>" if lines else ""
-    return f'<div class="card {edge}"><h3>{escape_text(title)}</h3><p class="dim">{escape_text(place)}</p><dl>{fact_rows}</dl>{proof}</div>'
+    return f'<div class="card {edge}"><h3>{escape_text(cause)}</h3><p class="dim">{escape_text(problem.code)}</p>{body}{proof}</div>'
 
 
 def _clusters_section(report: dict[str, Any]) -> str:

@@ -88,7 +88,7 @@ CASES = {
         with_tcp("timeout", "west"),
         well(),
         {"east -> west": "path-inside"},
-        "only inside east",
+        "pods in east cannot reach west, but this machine can",
     ),
     "west's egress is closed": (well(), with_tcp("refused", "east"), {"west -> east": "path-inside"}, "is refused"),
     "east has no hairpin": (with_tcp("timeout", "east"), well(), {"east -> east": "path-hairpin"}, "their own gateway"),
@@ -97,7 +97,7 @@ CASES = {
         with_tcp("timeout", "west"),
         with_tcp("timeout", "west"),
         {"east -> west": "path-inside", "west -> west": "path-inside"},
-        "inside east, west",
+        "the same from ",
     ),
     "east's resolver knows no west": (with_names("west"), well(), {"east -> west": "path-inside"}, "no address found"),
     "east's resolver leads to nowhere": (
