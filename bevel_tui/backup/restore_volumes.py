@@ -12,7 +12,7 @@ from bevel_tui.backup.encrypted_backup_file import Backup, Volume
 from bevel_tui.backup.restore import read_deployed_network
 from bevel_tui.backup.storage_classes import assign_cluster_classes, provide_classes, temporary_classes
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt
-from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_jobs, run_volume_pod
+from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
@@ -101,7 +101,7 @@ async def restore(
 
 async def _restore_volumes(access: Access, network: Network, source: _Source, missing: Sequence[Volume]) -> None:
     for namespace in {_namespace_of(volume) for volume in missing}:
-        await delete_leftover_jobs(access, namespace, network.name)
+        await delete_leftover_pods(access, namespace, network.name)
     # create all claims first, because they show a deployment that volumes are not filled yet
     for volume in missing:
         await _create_claim(access, volume)

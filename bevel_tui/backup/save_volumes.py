@@ -12,14 +12,15 @@ from typing import Any, Literal
 
 from bevel_tui.backup import volume_snapshots
 from bevel_tui.backup.encrypted_backup_file import Backup, Volume, file_stem, rename_new
-from bevel_tui.backup.keep_nodes_stopped import while_stopped
-from bevel_tui.backup.stop_nodes import Node, find_nodes, start_stopped
 from bevel_tui.backup.volume_encryption import encrypt
-from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_jobs, needed_rights, run_volume_pod
+from bevel_tui.backup.volume_nodes import VolumeNode, advise_pause, list_volume_nodes
+from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, needed_rights, run_volume_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.labels import network_labels
+from bevel_tui.clusters.node_control import NodePods, StartedByOthers, run_while_stopped, start_node, wait_until_working
+from bevel_tui.clusters.node_roles import find_endorser
 from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.state import volume_marks
 from bevel_tui.clusters.state.lease import hold_network_leases
@@ -50,6 +51,10 @@ class _SaveSettings:
     recipients: Sequence[str]
     folder: Path
     tell: Tell
+    clusters: Mapping[str, Access]
+
+    def find_pods(self, node: VolumeNode) -> NodePods:
+        return NodePods(self.clusters[node.cluster], node.namespace, node.release, node.replicas, node.chart)
 
 
 @dataclass(slots=True)
@@ -92,10 +97,10 @@ async def save(
     `on_failure` gets the errors of single organizations; other errors are raised (BevelError). After any error, the files
     of the affected organizations are deleted and the nodes are started again.
     """
-    settings = _SaveSettings(network, method, recipients, folder, tell)
     results = {backup.organization: _SavedVolumes(backup) for backup in backups}
     own_organizations = [org for org in network.organizations if org.managed]
     clusters, unreachable = await connect_some(network, {org.cluster for org in own_organizations}, kubeconfig)
+    settings = _SaveSettings(network, method, recipients, folder, tell, clusters)
     homes = {
         org.name: (clusters[org.cluster], namespace_of(network, org))
         for org in own_organizations
@@ -136,22 +141,33 @@ async def _save_nodes(
 ) -> None:
     """Check what can be checked before the first stop, then fill `results`. `homes` has each organization's namespace."""
     steps = build(settings.network).steps
-    everywhere = [node for name, home in homes.items() for node in await find_nodes(name, *home, steps)]
+    everywhere = []
+    for name, (access, namespace) in homes.items():
+        workloads = [
+            one
+            for kind in ("StatefulSet", "Deployment")
+            for one in await access.client.list("apps/v1", kind, namespace)
+        ]
+        everywhere += list_volume_nodes(name, access.name, namespace, workloads, steps)
     for name, result in results.items():
         if result.error is None:
             with result.record_error():
                 await _check_rights(*homes[name], settings.method)
-                await delete_leftover_jobs(
+                await delete_leftover_pods(
                     *homes[name], settings.network.name
                 )  # they hold the volumes of stopped nodes
-    for node in await start_stopped(everywhere):
+    left_stopped = [node for node in everywhere if node.is_left_stopped]
+    for node in left_stopped:  # all at once, because they may need each other for a quorum
+        await start_node(settings.find_pods(node))
+    for node in left_stopped:
+        await wait_until_working(settings.find_pods(node))
         settings.tell(f"An earlier backup left {node.release} stopped. The node is now running again.")
     _check_releases(everywhere, releases)
     nodes = [node for node in everywhere if node.organization in results and (not releases or node.release in releases)]
     stops = NodeStops(settings.network, steps, {access.name: access for access, _ in homes.values()})
     places = asyncio.Semaphore(CONCURRENT_PODS)
 
-    async def save_lane(lane: Sequence[Node]) -> None:
+    async def save_lane(lane: Sequence[VolumeNode]) -> None:
         for node in lane:
             result = results[node.organization]
             async with places:
@@ -163,7 +179,9 @@ async def _save_nodes(
         await gather_all(map(save_lane, lanes))
 
 
-async def plan_rounds(nodes: Sequence[Node], stops: NodeStops) -> tuple[list[list[Node]], list[list[Node]]]:
+async def plan_rounds(
+    nodes: Sequence[VolumeNode], stops: NodeStops
+) -> tuple[list[list[VolumeNode]], list[list[VolumeNode]]]:
     """Two rounds of lanes. Peers are in the first one, so that the copies of the voters contain every block that they have.
 
     Nodes on which no service depends, such as a CA, have a lane for each organization.
@@ -171,12 +189,12 @@ async def plan_rounds(nodes: Sequence[Node], stops: NodeStops) -> tuple[list[lis
     by_ledger_node = {ledger_node: node for node in nodes if (ledger_node := stops.find_node(node.id))}
     ledger_lanes, _ = await stops.plan_lanes(list(by_ledger_node))
     lanes = [[by_ledger_node[ledger_node] for ledger_node in lane] for lane in ledger_lanes]
-    other_lanes: dict[str, list[Node]] = {}
+    other_lanes: dict[str, list[VolumeNode]] = {}
     for node in nodes:
         if stops.find_node(node.id) is None:
             other_lanes.setdefault(node.organization, []).append(node)
-    peer_lanes = [lane for lane in lanes if lane[0].endorser is not None]
-    return peer_lanes, [*(lane for lane in lanes if lane[0].endorser is None), *other_lanes.values()]
+    peer_lanes = [lane for lane in lanes if find_endorser(lane[0].chart) is not None]
+    return peer_lanes, [*(lane for lane in lanes if find_endorser(lane[0].chart) is None), *other_lanes.values()]
 
 
 async def _delete_saved_volumes(result: _SavedVolumes, access: Access, namespace: str, folder: Path) -> None:
@@ -208,7 +226,7 @@ def _partial_path(folder: Path, name: str) -> Path:
     return folder / f".{name}.part"
 
 
-def _check_releases(nodes: Iterable[Node], chosen_releases: set[str]) -> None:
+def _check_releases(nodes: Iterable[VolumeNode], chosen_releases: set[str]) -> None:
     """Check that all releases exist and have volumes. Raises BevelError."""
     available_releases = {node.release for node in nodes}
     if unknown := sorted(chosen_releases - available_releases):
@@ -237,29 +255,41 @@ async def _check_rights(access: Access, namespace: str, method: Method) -> None:
 
 
 async def _save_node(
-    settings: _SaveSettings, node: Node, everywhere: Sequence[Node], stops: NodeStops, result: _SavedVolumes
+    settings: _SaveSettings, node: VolumeNode, everywhere: Sequence[VolumeNode], stops: NodeStops, result: _SavedVolumes
 ) -> None:
     """Add the volumes of one node to `result`. Snapshots are taken, but may not be stored yet."""
-    volumes = {claim: await _describe_volume(node, claim) for claim in node.claims}
-    kinds = await _snapshot_classes(node, volumes) if settings.method == "snapshot" else None
+    volumes = {claim: await _describe_volume(settings, node, claim) for claim in node.claims}
+    kinds = await _snapshot_classes(settings, node, volumes) if settings.method == "snapshot" else None
     is_ambiguous = sum(other_node.release == node.release for other_node in everywhere) > 1
     name = f"{node.release} of {node.organization}" if is_ambiguous else node.release
     if ledger_node := stops.find_node(node.id):
         async for report in stops.wait_for_turn(ledger_node):
             settings.tell(report.text)
     settings.tell(f"{name}: stopping it to {'copy' if kinds is None else 'take snapshots of'} its volumes")
-    if kinds is None:
-        await while_stopped(node, partial(_copy_volumes, settings, node, volumes, result))
-    else:
-        await while_stopped(node, partial(_take_snapshots, settings, node, volumes, kinds, result))
+    try:
+        if kinds is None:
+            await run_while_stopped(settings.find_pods(node), partial(_copy_volumes, settings, node, volumes, result))
+        else:
+            await run_while_stopped(
+                settings.find_pods(node), partial(_take_snapshots, settings, node, volumes, kinds, result)
+            )
+    except StartedByOthers as pod:
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"Another program started pod {pod} in cluster {node.cluster} while the volumes of {node.release} were being "
+            "saved. The volumes were not saved, because their content may have changed in the meantime.",
+            remedy=advise_pause(node, settings.clusters[node.cluster].context),
+        ) from None
     stops.note_return(node.id)
     settings.tell(f"{name}: it runs again")
 
 
 async def _copy_volumes(
-    settings: _SaveSettings, node: Node, volumes: Mapping[str, Volume], result: _SavedVolumes
+    settings: _SaveSettings, node: VolumeNode, volumes: Mapping[str, Volume], result: _SavedVolumes
 ) -> None:
-    async with run_volume_pod(node.access, settings.network, node.namespace, node.claims, node.pod_spec) as pod:
+    async with run_volume_pod(
+        settings.clusters[node.cluster], settings.network, node.namespace, node.claims, node.pod_spec
+    ) as pod:
         for claim, volume in volumes.items():
             name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
             async with pod.archive(claim) as stream:
@@ -269,20 +299,29 @@ async def _copy_volumes(
 
 
 async def _take_snapshots(
-    settings: _SaveSettings, node: Node, volumes: Mapping[str, Volume], kinds: Mapping[str, str], result: _SavedVolumes
+    settings: _SaveSettings,
+    node: VolumeNode,
+    volumes: Mapping[str, Volume],
+    kinds: Mapping[str, str],
+    result: _SavedVolumes,
 ) -> None:
     time_digits = "".join(letter for letter in result.backup.taken if letter.isdigit())
     names = await volume_snapshots.take_snapshots(
-        node.access, node.namespace, kinds, time_digits, network_labels(settings.network.name)
+        settings.clusters[node.cluster], node.namespace, kinds, time_digits, network_labels(settings.network.name)
     )
     for volume, name in zip(volumes.values(), names, strict=True):
         result.volumes.append(replace(volume, snapshot={"name": name}))
 
 
-async def _snapshot_classes(node: Node, volumes: Mapping[str, Volume]) -> dict[str, str] | None:
+async def _snapshot_classes(
+    settings: _SaveSettings, node: VolumeNode, volumes: Mapping[str, Volume]
+) -> dict[str, str] | None:
     """The VolumeSnapshotClass for each claim. None if a driver has none."""
-    classes_by_driver = await volume_snapshots.read_classes(node.access)
-    drivers = {claim: await volume_snapshots.find_driver(node.access, node.namespace, claim) for claim in volumes}
+    classes_by_driver = await volume_snapshots.read_classes(settings.clusters[node.cluster])
+    drivers = {
+        claim: await volume_snapshots.find_driver(settings.clusters[node.cluster], node.namespace, claim)
+        for claim in volumes
+    }
     if not all(driver in classes_by_driver for driver in drivers.values()):
         return None
     return {claim: classes_by_driver[str(driver)] for claim, driver in drivers.items()}
@@ -302,9 +341,9 @@ async def _wait_for_snapshots(volumes: Sequence[Volume], access: Access, namespa
     ]
 
 
-async def _describe_volume(node: Node, claim: str) -> Volume:
+async def _describe_volume(settings: _SaveSettings, node: VolumeNode, claim: str) -> Volume:
     """The description of a volume before it is saved."""
-    client = node.access.client
+    client = settings.clusters[node.cluster].client
     claim_object = await client.get(ObjectRef("v1", "PersistentVolumeClaim", claim, node.namespace))
     if claim_object is None:
         raise BevelError(Code.STEP_FAILED, f"PersistentVolumeClaim {node.namespace}/{claim} is missing.")

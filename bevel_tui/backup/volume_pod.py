@@ -5,35 +5,28 @@ The content only passes through the streams of `kubectl exec`, never through a l
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
-import secrets
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.labels import NETWORK, network_labels
-from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
+from bevel_tui.clusters.labels import network_labels
 from bevel_tui.kube.exec_streams import CommandFailed, ExecStream
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_status
 from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.shell import kubectl
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.survey.permissions import Need
 
 ROLE_COPY = "volume-copy"
 CONTAINER = "copy"
 #: pods that read or fill volumes at the same time; all share the connection of this machine
 CONCURRENT_PODS = 4
-#: timeout in seconds for the end of a pod that a killed run has left
-_GONE = 60.0
 #: timeout in seconds for the pod's start; a cloud provider may have to attach the disk to another machine
 START = 600.0
 #: ends after a minute without a command, so that no pod stays if bevel-tui was killed; a running command is another
@@ -96,74 +89,33 @@ async def run_volume_pod(
     """Run a pod that mounts these volumes. `like` is the spec of the node's own pods, from which it takes scheduling
     and the registry's login.
 
-    The pod is deleted at the end. Call `delete_leftover_jobs` before the first one. Raises BevelError and ApiError.
+    The pod is deleted at the end. Call `delete_leftover_pods` before the first one. Raises BevelError and ApiError.
     """
-    name = f"bevel-tui-{ROLE_COPY}-{secrets.token_hex(4)}"
-    ref = ObjectRef("batch/v1", "Job", name, namespace)
-    await access.client.create(build_job(name, access.name, namespace, network, claims, like))
+    job = build_job(name_job(ROLE_COPY), access.name, namespace, network, claims, like)
+    with _explain_failure(access, namespace):
+        async with start_job(access, job) as started:
+            yield VolumePod(access, namespace, await started.wait_for_start(START))
+
+
+async def delete_leftover_pods(access: Access, namespace: str, network: str) -> None:
+    """Delete the pods that killed runs have left, because they hold volumes. The caller holds the network's Lease.
+
+    Raises BevelError.
+    """
+    with _explain_failure(access, namespace):
+        await delete_leftover_jobs(access, network, namespace, ROLE_COPY, has_lease=True)
+
+
+@contextlib.contextmanager
+def _explain_failure(access: Access, namespace: str) -> Iterator[None]:
     try:
-        yield VolumePod(access, namespace, await _wait_for_pod(access, ref))
-    except CommandFailed as no:
-        raise _pod_error(access, namespace, f"failed: {no}") from None
-    finally:
-        with contextlib.suppress(ApiError):  # the cluster deletes it by itself later
-            await access.client.delete(ref)
-
-
-async def delete_leftover_jobs(access: Access, namespace: str, network: str) -> None:
-    """Delete the pods that killed runs have left, because they hold volumes. The caller holds the network's Lease, so no
-    other run uses such pods. Raises ApiError."""
-    labels = f"{ROLE}={ROLE_COPY},{NETWORK}={network}"
-    for leftover_job in await access.client.list("batch/v1", "Job", namespace, labels=labels):
-        await access.client.delete(ObjectRef("batch/v1", "Job", leftover_job["metadata"]["name"], namespace))
-    with contextlib.suppress(TimeoutError):  # a pod on a lost machine stays; the new one then reports its own cause
-        async with asyncio.timeout(_GONE):
-            for pod in await access.client.list("v1", "Pod", namespace, labels=labels):
-                await until_gone(access.client, ObjectRef("v1", "Pod", pod["metadata"]["name"], namespace))
-
-
-def _pod_error(access: Access, namespace: str, reason: str) -> BevelError:
-    return BevelError(
-        Code.STEP_FAILED,
-        f"The pod that copies the volumes in {namespace} in cluster {access.name} {reason}",
-        remedy=f"See: {kubectl(access.context, namespace)} get pods,events",
-    )
-
-
-async def _wait_for_pod(access: Access, ref: ObjectRef) -> str:
-    """Wait until the Job's pod runs, and return its name. Raises BevelError if it does not start."""
-    watches = [asyncio.create_task(observe(access, ref)) for observe in (_wait_for_start, _watch_for_refusal)]
-    try:
-        ended_watches, _ = await asyncio.wait(watches, timeout=START, return_when=asyncio.FIRST_COMPLETED)
-        if not ended_watches:
-            raise _pod_error(access, str(ref.namespace), f"did not start within {START:.0f} s.")
-        return ended_watches.pop().result()
-    finally:
-        for watch in watches:
-            watch.cancel()
-        await asyncio.gather(*watches, return_exceptions=True)
-
-
-async def _wait_for_start(access: Access, ref: ObjectRef) -> str:
-    async for _, pod in access.client.watch("v1", "Pod", ref.namespace, labels=f"job-name={ref.name}"):
-        for container in get_status(pod).get("containerStatuses") or ():
-            state = container.get("state") or {}
-            if "running" in state:
-                return str(pod["metadata"]["name"])
-            reason = (state.get("waiting") or state.get("terminated") or {}).get("reason")
-            if reason not in {None, "ContainerCreating", "PodInitializing"}:
-                image = container.get("image")
-                raise _pod_error(access, str(ref.namespace), f"cannot start ({reason}); its image is {image}.")
-    raise AssertionError("a watch has no end")
-
-
-async def _watch_for_refusal(access: Access, ref: ObjectRef) -> str:
-    """Watch for events that the cluster refuses the Job's pod (quota, Pod Security). Raises BevelError then."""
-    fields = f"involvedObject.kind=Job,involvedObject.name={ref.name}"
-    async for _, event in access.client.watch("v1", "Event", ref.namespace, fields=fields):
-        if event.get("reason") == "FailedCreate":
-            raise _pod_error(access, str(ref.namespace), f"is not allowed: {event.get('message')}")
-    raise AssertionError("a watch has no end")
+        yield
+    except (JobFailed, CommandFailed) as failure:
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"The pod that copies the volumes in {namespace} in cluster {access.name} failed: {failure}",
+            remedy=f"See: {kubectl(access.context, namespace)} get pods,events",
+        ) from None
 
 
 def build_job(

@@ -2,25 +2,17 @@
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.jobs import JobFailed, name_job, require_job_rights, run_job
 from bevel_tui.clusters.labels import network_labels
-from bevel_tui.clusters.probe_pod import PodRefused, log_of, needed_rights
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
 from bevel_tui.reachability.probe_pod.job import ROLE, START
 from bevel_tui.records.restricted_job import SCRATCH, restricted_job
-from bevel_tui.records.shell import kubectl
-from bevel_tui.records.steps import ObjectRef
-from bevel_tui.survey.permissions import describe_needs, find_missing_rights
-
-_LINES = 1000
-_RIGHTS = "You need permission to create and delete Jobs, to watch pods and events, and to read logs in that namespace."
 
 
 class ClusterPods:
@@ -41,29 +33,15 @@ class ClusterPods:
         if self._unwanted:
             return PodAnswer(refused=self._unwanted)
         access = self._clusters[command.cluster]
-        name = f"bevel-tui-{command.role}-{secrets.token_hex(4)}"
-        ref = ObjectRef("batch/v1", "Job", name, command.namespace)
-        see = f"See: {kubectl(access.context, command.namespace)} get pods,events -l {ROLE}={command.role}"
         try:
-            if denied := await find_missing_rights(access.client, needed_rights(command.namespace)):
-                message = f"you do not have permission to start a pod in {command.cluster}: {'; '.join(describe_needs(denied))}"
-                return PodAnswer(refused=message, remedy=_RIGHTS)
-            await access.client.create(self._build_job(name, command))
-        except ApiError as error:
-            return PodAnswer(refused=f"cluster {command.cluster} rejected the pod: {error.message}", remedy=see)
-        try:
-            return PodAnswer(await log_of(access, ref, command.role, START + command.seconds, tail=_LINES))
-        except PodRefused as refusal:
-            return PodAnswer(refused=refusal.words, remedy=refusal.remedy)
-        except TimeoutError:
-            message = f"Job {name} did not finish within {START + command.seconds:.0f} s"
-            return PodAnswer(refused=message, remedy=see)
-        except ApiError as error:
-            return PodAnswer(refused=f"cluster {command.cluster} is not responding: {error.message}")
+            await require_job_rights(access, command.namespace)
+            return PodAnswer(await run_job(access, self._build_job(command), START + command.seconds))
+        except JobFailed as failure:
+            return PodAnswer(refused=failure.problem.cause, remedy=failure.problem.remedy or None)
 
-    def _build_job(self, name: str, command: PodCommand) -> dict[str, Any]:
+    def _build_job(self, command: PodCommand) -> dict[str, Any]:
         job = restricted_job(
-            name,
+            name_job(command.role),
             command.namespace,
             {**network_labels(self._network.name), ROLE: command.role},
             container=command.role,

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import secrets
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
 from typing import Any, cast
@@ -95,13 +94,9 @@ class ClusterLedger(ClusterPods):
                 self._unwanted, "To allow pods, set probe.pods to true in the preset, and omit --readonly."
             )
         access = self._clusters[command.cluster]
-        name = f"bevel-tui-{command.role}-{secrets.token_hex(4)}"
-        try:
-            async with aclosing(follow_pod_lines(access, command, self._build_job(name, command))) as lines:
-                async for line in lines:
-                    yield line
-        except ApiError as error:
-            raise PodUnavailable(f"cluster {command.cluster} rejected the pod: {error.message}") from None
+        async with aclosing(follow_pod_lines(access, command, self._build_job(command))) as lines:
+            async for line in lines:
+                yield line
 
     def is_simulated(self, cluster: str) -> bool:
         """Whether the cluster belongs to the sandbox."""

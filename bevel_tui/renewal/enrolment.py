@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 
+from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
@@ -17,8 +18,8 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     parse_certificate,
 )
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
-from bevel_tui.renewal.run_job import new_name, run_job
 from bevel_tui.renewal.signatures import find_job_settings, sign_with_ca
 
 #: the lifetime of certificates that the CA itself issues to nodes and persons
@@ -83,8 +84,10 @@ async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | 
     """Run the Job that enrols identities and queries nodes. Raises BevelError."""
     image, pod = await find_job_settings(org)
     host = _ca_host(org.known.ca) if any(isinstance(task, Enrolment) for task in tasks) else ""
-    job = org.own.job(new_name(), org.namespace, network_labels(org.network.name), image, tasks, ca_host=host, pod=pod)
-    return org.own.read(await run_job(org.access, org.network, job))
+    job = org.own.job(
+        name_job(RENEWAL), org.namespace, network_labels(org.network.name), image, tasks, ca_host=host, pod=pod
+    )
+    return org.own.read(await read_job_result(org.access, org.network, job))
 
 
 def read_dns_names(pem: bytes) -> tuple[str, ...]:

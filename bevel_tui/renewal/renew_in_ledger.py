@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.renewal_records import Change
+from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
-from bevel_tui.renewal.run_job import new_name, run_job
 from bevel_tui.renewal.signatures import find_job_settings
 
 
@@ -21,11 +22,11 @@ async def run_ledger_job(org: OrganizationRenewal, change: Change) -> Sequence[s
     """Make the change, and return the Job's log. Raises BevelError."""
     _, pod = await find_job_settings(org)
     job = org.own.ledger_job(
-        new_name(), org.namespace, network_labels(org.network.name), org.network, org.organization, change, pod
+        name_job(RENEWAL), org.namespace, network_labels(org.network.name), org.network, org.organization, change, pod
     )
     if job is None:
         return ()
-    lines = await run_job(org.access, org.network, job)
+    lines = await read_job_result(org.access, org.network, job)
     answers = org.own.read_ledger(lines)
     problems = [f"{name}: {message}" for name, (is_changed, message) in answers.items() if not is_changed]
     if problems:

@@ -3,19 +3,18 @@ certificates are restored."""
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import time
 from collections.abc import AsyncGenerator, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.node_control import NodePods, read_pods, restart_node
 from bevel_tui.kube.client import ApiError
 from bevel_tui.platforms.common.renewal.renewal_records import Identity, Node, parse_certificate
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.renewal import Renewal
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.enrolment import run_renewal_job
 from bevel_tui.renewal.organization_state import REMEDY, OrganizationRenewal, end_of_validity, renewal_error
 from bevel_tui.renewal.secret_data import remove_old_certificates, restore_old_certificates, write_new_certificates
@@ -81,10 +80,10 @@ async def _add_pod_address(org: OrganizationRenewal, node: Node) -> Node:
     for orderer in org.known.of("orderer"):
         if orderer.name == node.name:
             with contextlib.suppress(ApiError):  # the node's name works without it
-                pod = await org.access.client.get(
-                    ObjectRef("v1", "Pod", f"{org.own.workload(orderer)}-0", org.namespace)
-                )
-                return replace(node, pod_address=get_status(pod or {}).get("podIP") or "")
+                for pod in await read_pods(
+                    NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(orderer))
+                ):
+                    return replace(node, pod_address=get_status(pod).get("podIP") or "")
     return node
 
 
@@ -110,21 +109,8 @@ async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[Node])
 
 
 async def replace_pod(access: Access, namespace: str, workload: str, seconds: float | None = None) -> None:
-    """Delete the pod of a StatefulSet with one replica and wait until the new pod is ready. Raises BevelError."""
-    client, name = access.client, f"{workload}-0"
-    ref = ObjectRef("v1", "Pod", name, namespace)
+    """Restart a StatefulSet with one pod, and wait until the pod is ready. Raises BevelError."""
     try:
-        old = await client.get(ref)
-        uid = str(old["metadata"]["uid"]) if old else ""
-        if old:
-            await client.delete(ref, uid=uid)
-        async with asyncio.timeout(seconds or _READY):
-            async for _, pod in client.watch("v1", "Pod", namespace, fields=f"metadata.name={name}"):
-                conditions = get_status(pod).get("conditions") or ()
-                ready = any(c.get("type") == "Ready" and c.get("status") == "True" for c in conditions)
-                if pod and pod["metadata"].get("uid") != uid and ready:
-                    return
-    except TimeoutError:
-        raise renewal_error(f"Pod {namespace}/{name} was not ready within {seconds or _READY:.0f} s.") from None
+        await restart_node(NodePods.of_stateful_set(access, namespace, workload), seconds or _READY)
     except ApiError as error:
-        raise renewal_error(f"Pod {namespace}/{name} cannot be replaced: {error.message}") from None
+        raise renewal_error(f"Pod {namespace}/{workload}-0 cannot be replaced: {error.message}") from None

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from cryptography import x509
 
+from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.renewal_records import (
     EARLIER_SERIALS,
@@ -26,9 +27,9 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error, reread_secrets
 from bevel_tui.renewal.revocation_record import RevocationRecord, publish_lists
-from bevel_tui.renewal.run_job import new_name, run_job
 from bevel_tui.renewal.secret_data import patch_secret
 from bevel_tui.renewal.signatures import find_job_settings, sign_with_ca
 from bevel_tui.renewal.user_keys import replace_keys, replace_passwords
@@ -121,8 +122,10 @@ async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: Withdrawal) -> set
     """Return the serial numbers for the ledger, also those that the CA had revoked before."""
     _, pod = await find_job_settings(org)
     labels = network_labels(org.network.name)
-    job = org.own.build_revocation_job(new_name(), labels, org.network, org.organization, withdrawal, org.known.ca, pod)
-    reports = list(read_reports(await run_job(org.access, org.network, job)))
+    job = org.own.build_revocation_job(
+        name_job(RENEWAL), labels, org.network, org.organization, withdrawal, org.known.ca, pod
+    )
+    reports = list(read_reports(await read_job_result(org.access, org.network, job)))
     if refusals := [details for kind, details in reports if kind == "refused"]:
         raise renewal_error(f"The CA of {org.organization.name} did not revoke the certificates.", *refusals)
     issued = [x509.load_der_x509_certificate(base64.b64decode(text)) for kind, text in reports if kind == "issued"]

@@ -14,6 +14,7 @@ from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.connect_clusters import close_connections
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.kube.client import ApiError
@@ -26,9 +27,9 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal.certificate_readers import replace_readers
 from bevel_tui.renewal.certificate_secrets import CertificateSecret, find_due_secrets
 from bevel_tui.renewal.due_certificates import RenewalScope
+from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import renewal_error
 from bevel_tui.renewal.renewal_lock import hold_renewal_leases
-from bevel_tui.renewal.run_job import new_name, run_job
 from bevel_tui.renewal.secret_data import encode_certificate, patch_secret
 from bevel_tui.renewal.signatures import sign_certificates
 from bevel_tui.renewal.vault import replace_in_vault
@@ -159,7 +160,7 @@ async def _check_shown_certificate(network: Network, tls_secret: CertificateSecr
     if tls_secret.own.shown_at is None:
         return
     job = wait_for_certificate_job.job(
-        new_name(),
+        name_job(RENEWAL),
         str(tls_secret.ref.namespace),
         network_labels(network.name),
         network.probe_image,
@@ -167,7 +168,7 @@ async def _check_shown_certificate(network: Network, tls_secret: CertificateSecr
         fingerprint=parse_certificate(tls_secret.pem).fingerprint(hashes.SHA256()).hex(),
         pod={},
     )
-    reason = wait_for_certificate_job.read_refusal(await run_job(tls_secret.access, network, job))
+    reason = wait_for_certificate_job.read_refusal(await read_job_result(tls_secret.access, network, job))
     if reason is not None:
         raise renewal_error(
             f"{tls_secret.own.shown_at} in namespace {tls_secret.ref.namespace} does not work with its new certificate: {reason}"

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import signing_job
@@ -13,8 +14,8 @@ from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertific
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.records.objects import Object, get_pod_spec
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
-from bevel_tui.renewal.run_job import new_name, run_job
 
 
 async def sign_certificates(
@@ -35,8 +36,8 @@ async def sign_certificates(
     to_sign = [
         signing_job.SigningRequest(secret.name, key, certificate.to_sign, certificate.digest) for certificate in wanted
     ]
-    job = signing_job.job(new_name(), str(secret.namespace), network_labels(network.name), image, to_sign, pod)
-    signatures, refusals = signing_job.read(await run_job(access, network, job))
+    job = signing_job.job(name_job(RENEWAL), str(secret.namespace), network_labels(network.name), image, to_sign, pod)
+    signatures, refusals = signing_job.read(await read_job_result(access, network, job))
     try:
         return [certificate.signed(signatures[number]) for number, certificate in enumerate(wanted)]
     except (KeyError, ValueError) as error:

@@ -7,13 +7,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import vault_job
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
-from bevel_tui.renewal.run_job import new_name, run_job
 from bevel_tui.renewal.signatures import preparing_container, select_scheduling
 
 
@@ -60,7 +61,7 @@ async def _run_vault_job(
     """Run the Job with image, environment and account of a container that reads from Vault, and its pod's spec."""
     environment = _read_environment(container)
     job = vault_job.job(
-        new_name(),
+        name_job(RENEWAL),
         namespace,
         network_labels(network.name),
         str(container["image"]),
@@ -70,7 +71,7 @@ async def _run_vault_job(
         pod=select_scheduling(spec, "serviceAccountName"),
         secrets=secrets,
     )
-    refused = vault_job.read_refusals(await run_job(access, network, job))
+    refused = vault_job.read_refusals(await read_job_result(access, network, job))
     if refused:
         raise renewal_error(f"Vault did not accept the new certificates for namespace {namespace}.", *refused)
 

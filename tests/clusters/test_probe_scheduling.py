@@ -9,7 +9,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.probe_pod import PodRefused, log_of
+from bevel_tui.clusters.jobs import JobFailed, StartedJob
 from bevel_tui.records.steps import ObjectRef
 from tests.deploy.conftest import MemoryCluster
 
@@ -27,7 +27,7 @@ class Probe:
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "probe-x", "namespace": "org"}}
         self.cluster.put({**pod, "status": {"phase": "Pending", "conditions": [NO_NODE]}})
         access: Any = Access("east", "east", None, self.cluster)
-        self.log = asyncio.ensure_future(log_of(access, JOB, "probe", 30, tail=10))
+        self.log = asyncio.ensure_future(StartedJob(access, JOB, "probe").read_result(30, tail=10))
 
     def autoscaler(self, reason: str, message: str) -> None:
         about = {"kind": "Pod", "name": "probe-x", "namespace": "org"}
@@ -38,7 +38,7 @@ class Probe:
 
 async def test_pod_without_autoscaler_is_given_up_after_a_minute() -> None:
     probe = Probe()
-    with pytest.raises(PodRefused, match="the pod cannot be scheduled: 3 Insufficient cpu"):
+    with pytest.raises(JobFailed, match="the pod cannot be scheduled: 3 Insufficient cpu"):
         await probe.log
     assert asyncio.get_running_loop().time() == pytest.approx(60, abs=1)
 
@@ -47,7 +47,7 @@ async def test_autoscaler_that_refuses_ends_the_wait() -> None:
     probe = Probe()
     await asyncio.sleep(10)
     probe.autoscaler("NotTriggerScaleUp", "max node group size reached")
-    with pytest.raises(PodRefused, match="max node group size reached"):
+    with pytest.raises(JobFailed, match="max node group size reached"):
         await probe.log
     assert asyncio.get_running_loop().time() == pytest.approx(10, abs=1)
 

@@ -10,10 +10,10 @@ If most nodes return with empty volumes, they elect one of them, and a new ledge
 
 from __future__ import annotations
 
-import asyncio
 import re
 
-from bevel_tui.clusters.node_roles import find_consensus_container, list_consensus_sets, reports_consensus
+from bevel_tui.clusters.node_control import NodePods, delete_pods, read_pods, wait_until_working
+from bevel_tui.clusters.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.deploy.decide import loss_gate
 from bevel_tui.deploy.losses import lost_volumes
@@ -23,14 +23,14 @@ from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import judge_readiness
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.objects import has_ready_condition
-from bevel_tui.records.pod_behaviour import Behaviour
+from bevel_tui.records.objects import get_name
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-#: seconds between two looks at a restarted node, and until it must take part again
-_AGAIN, _PATIENCE = 1.0, 300.0
+#: seconds until a restarted node must take part again
+_PATIENCE = 300.0
 _LINES = 200
 
 
@@ -112,51 +112,32 @@ async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: 
                 return ended
         ledgers.forgotten = True
         for crashed in ledgers.crashed:  # it would wait for minutes until its next start
-            for ref in list_consensus_sets(crashed):
-                await ctx.access(crashed).client.delete(_first_pod(ref))
+            await delete_pods(_find_pods(ctx, crashed))
     return None
 
 
-def _first_pod(ref: ObjectRef) -> ObjectRef:
-    return ObjectRef("v1", "Pod", f"{ref.name}-0", ref.namespace)
+def _find_pods(ctx: RunContext, step: ReleaseStep) -> NodePods:
+    replicas = dict.fromkeys(list_consensus_sets(step), 1)
+    return NodePods(ctx.access(step), str(step.namespace), step.release, replicas, step.chart)
 
 
 async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseStep, names: str) -> Result | None:
     """Restart a node and wait until it takes part in consensus again."""
-    client, node = ctx.access(other_node).client, find_consensus_container(other_node.chart)
-    loop = asyncio.get_running_loop()
-    for ref in list_consensus_sets(other_node):
-        former = await client.get(_first_pod(ref))
-        if former is None or node is None:
-            continue
-        text = f"bevel-tui is restarting {other_node.release} so that no leader expects the blocks that {names} lost."
-        ctx.emit(Notice(step=step.id, cluster=other_node.cluster, text=text))
-        uid = str(former["metadata"]["uid"])
-        await client.delete(_first_pod(ref), uid=uid)
-        ctx.emit(
-            StepWaiting(
-                step=step.id,
-                cluster=step.cluster,
-                waiting_for=(f"Pod {ref.name}-0 in {other_node.cluster} to take part in consensus again",),
-            )
+    node = _find_pods(ctx, other_node)
+    pods = await read_pods(node)
+    if not pods:
+        return None
+    text = f"bevel-tui is restarting {node.name} so that no leader expects the blocks that {names} lost."
+    ctx.emit(Notice(step=step.id, cluster=other_node.cluster, text=text))
+    former_uids = await delete_pods(node, pods)
+    awaited = tuple(f"Pod {get_name(pod)} in {other_node.cluster} to take part in consensus again" for pod in pods)
+    ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=awaited))
+    try:
+        await ctx.cancel.unless_stopped(wait_until_working(node, _PATIENCE, former_uids))
+    except BevelError:
+        return Result(
+            "failed",
+            f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",
+            f"Find the cause, then deploy again: {kubectl(node.access.context, node.namespace)} logs {get_name(pods[0])}",
         )
-        began = loop.time()
-        while not await _takes_part(ctx, other_node, ref, uid, node):
-            if loop.time() - began > _PATIENCE:
-                command = f"{kubectl(ctx.access(other_node).context, other_node.namespace)} logs {ref.name}-0"
-                return Result(
-                    "failed",
-                    f"{other_node.release} has not participated in consensus since it restarted, so {names} cannot rejoin",
-                    f"Find the cause, then deploy again: {command}",
-                )
-            if await ctx.cancel.pause(_AGAIN):
-                return Result("cancelled", f"stopped while {other_node.release} was restarting")
-    return None
-
-
-async def _takes_part(ctx: RunContext, step: ReleaseStep, ref: ObjectRef, former: str, node: Behaviour) -> bool:
-    client = ctx.access(step).client
-    pod = await client.get(_first_pod(ref))
-    if pod is None or pod["metadata"]["uid"] == former or not has_ready_condition(pod):
-        return False
-    return await reports_consensus(client, pod, node)
+    return Result("cancelled", f"stopped while {node.name} was restarting") if ctx.cancel.stopping.is_set() else None

@@ -3,25 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import math
-from collections.abc import Awaitable, Callable
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.node_control import NodePods, list_silent_pods, read_pods
 from bevel_tui.clusters.node_roles import (
-    START_REPORT,
     find_consensus_container,
     find_endorser,
     list_consensus_sets,
-    reports_consensus,
-    reports_start,
 )
 from bevel_tui.deploy.install.wait_until_ready import ReleaseWait, Verdict
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.records.events import StepWaiting
-from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import Behaviour
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 
 #: seconds between two reads of a log
 _AGAIN = 1.0
@@ -29,28 +22,19 @@ _AGAIN = 1.0
 
 async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> Verdict:
     """Wait until the new pods report that they take part in consensus, or those of a peer that they have started. Raises ApiError."""
-    node, peer = find_consensus_container(step.chart), find_endorser(step.chart)
-    reports: Callable[[Cluster, Object, Behaviour], Awaitable[bool]]
-    if node is not None:
-        sets, reports, goal, seconds = list_consensus_sets(step), reports_consensus, "take part in consensus", math.inf
-    else:
-        sets = [item.ref for item in step.expects if item.ref.kind == "StatefulSet"]
-        node, reports, goal, seconds = peer, reports_start, "endorse transactions", START_REPORT
-    client, loop = ctx.access(step).client, asyncio.get_running_loop()
-    deadline = loop.time() + seconds
-    is_reported = False
-    while node is not None and loop.time() < deadline:
+    is_voter = find_consensus_container(step.chart) is not None
+    goal = "take part in consensus" if is_voter else "endorse transactions"
+    sets = list_consensus_sets(step) or [item.ref for item in step.expects if item.ref.kind == "StatefulSet"]
+    node = NodePods(ctx.access(step), str(step.namespace), step.release, dict.fromkeys(sets, 1), step.chart)
+    loop = asyncio.get_running_loop()
+    began, is_reported = loop.time(), False
+    while is_voter or find_endorser(step.chart) is not None:
         # the step itself does not wait for these; they are read first, so that the list has their new pods
-        later_sets = [(ref, await client.get(ref)) for ref in sets if ref in step.later]
+        later_sets = [(ref, await node.access.client.get(ref)) for ref in sets if ref in step.later]
         unready = [f"{ref.name}-0" for ref, obj in later_sets if judge_readiness(ref.kind, obj).state != "ready"]
         # list the pods again, because the watch of pods can be later than that of StatefulSets
-        pods = await client.list("v1", "Pod", step.namespace)
-        new = [
-            pod
-            for pod in pods
-            if _belongs_to(pod, sets) and str(pod["metadata"].get("uid")) not in waiting.objects.history
-        ]
-        silent = unready or [str(pod["metadata"]["name"]) for pod in new if not await reports(client, pod, node)]
+        new_pods = [pod for pod in await read_pods(node) if str(pod["metadata"]["uid"]) not in waiting.objects.history]
+        silent = unready or await list_silent_pods(node.access.client, step.chart, new_pods, loop.time() - began)
         if not silent:
             break
         if not is_reported:
@@ -65,8 +49,3 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
     if ctx.schedule.stops is not None:
         ctx.schedule.stops.note_return(step.id)
     return Verdict(ready=True)
-
-
-def _belongs_to(pod: Object, sets: list[ObjectRef]) -> bool:
-    owners = pod["metadata"].get("ownerReferences") or ()
-    return any(owner.get("name") == ref.name for owner in owners for ref in sets)

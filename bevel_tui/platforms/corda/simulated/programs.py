@@ -300,12 +300,15 @@ async def registration(context: PodContext) -> None:
     context.log("Initial Registration Complete")
 
 
-async def publish(context: PodContext, url: str, name: str, addresses: list[str]) -> None:
-    """Read the network's parameters and publish the node, as at each start. Raises Unreachable."""
+def _digest_key(context: PodContext) -> str:
     secret = context.site.view.get("Secret", context.namespace, f"{context.release}-certs") or {}
     data = secret.get("data") or {}
-    key = hashlib.sha256(str(data.get("node.key") or data.get("nodekeystore.jks")).encode()).hexdigest()
-    body = json.dumps({"legalName": name, "addresses": addresses, "key": key}).encode()
+    return hashlib.sha256(str(data.get("node.key") or data.get("nodekeystore.jks")).encode()).hexdigest()
+
+
+async def publish(context: PodContext, url: str, name: str, addresses: list[str]) -> None:
+    """Read the network's parameters and publish the node, as at each start. Raises Unreachable."""
+    body = json.dumps({"legalName": name, "addresses": addresses, "key": _digest_key(context)}).encode()
     for method, path, sent in (("GET", "/network-map", b""), ("POST", "/network-map/publish", body)):
         reply = await request(context, method, f"{url}{path}", sent, trust=read_trusted_certificates(context))
         if reply.status != 200:
@@ -316,7 +319,9 @@ async def node(context: PodContext) -> None:
     """The node. It fails without a registration or a network map."""
     node = f"{context.site.name}/{context.namespace}/{context.release}"
     zones = context.world.ledger(Zones).all.values()
-    zone = next((each for each in zones if node in each.identities.values()), None)
+    # a restored node has its registration in its key store, in whichever cluster it runs
+    key = _digest_key(context)
+    zone = next((each for each in zones if node in each.identities.values() or key in each.keys.values()), None)
     if zone is None:
         raise context.fail(
             "Identity certificate not found. Please either copy your existing identity key and certificate from another "
