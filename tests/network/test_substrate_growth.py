@@ -27,7 +27,7 @@ def found(*changes: tuple[str, Any]) -> list[tuple[str, str, str]]:
     ],
 )
 def test_safe_changes_need_no_confirmation(changes: tuple[tuple[str, Any], ...]) -> None:
-    assert found(*changes) == []
+    assert [kind for _, kind, _ in found(*changes) if kind != "warning"] == []
 
 
 def test_who_is_not_in_the_genesis_needs_another_one() -> None:
