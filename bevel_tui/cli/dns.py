@@ -13,13 +13,20 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import ExitCode
 
 #: a copy of `api.dns_forms`, which would import too much; a test compares the two
-FORMS = ("table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate")
+FORMS = ("table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform")
+PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 
 
 @click.command(cls=help_format.Command)
 @options.preset
 @click.option("-o", "--output", type=click.Choice([*FORMS, "json"]), default="table", show_default=True)
 @click.option("--cluster", metavar="NAME", help="Show only the records for this cluster's domain.")
+@click.option("--zone", metavar="NAME", help="Show only the records in this DNS zone.")
+@click.option(
+    "--provider",
+    type=click.Choice(PROVIDERS),
+    help="The cloud for -o terraform. Default: the one that hosts the zone, or else that of the cluster.",
+)
 @options.kubeconfig
 @options.color
 @click.pass_context
@@ -31,14 +38,23 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
     \b
     Examples:
-      bevel-tui dns my-network.yaml            the records and their state
-      bevel-tui dns -o zone    lines for a zone file
+      bevel-tui dns my-network.yaml               the records and their state
+      bevel-tui dns my-network.yaml -o zone       lines for a zone file
+      bevel-tui dns my-network.yaml -o terraform  resources for your cloud
     """
     ctx.exit(show_records(options.require_preset(preset), **given))
 
 
 def show_records(
-    preset: str, *, own: tuple[str, ...], output: Any, cluster: str | None, kubeconfig: str | None, color: str
+    preset: str,
+    *,
+    own: tuple[str, ...],
+    output: Any,
+    cluster: str | None,
+    zone: str | None,
+    provider: str | None,
+    kubeconfig: str | None,
+    color: str,
 ) -> int:
     """Print the records on stdout, and missing information on stderr, so that the records can be piped."""
     from bevel_tui.clusters.options import RunOptions
@@ -51,14 +67,18 @@ def show_records(
     domain_states = asyncio.run(api.domains(network, RunOptions(kubeconfig=kubeconfig, journal=False)))
     states = [
         # names that contain their address need no record
-        state.model_copy(update={"records": ()}) if network.has_address_names(network.cluster(state.cluster)) else state
+        state.model_copy(update={"records": (), "changes": ()})
+        if network.has_address_names(network.cluster(state.cluster))
+        else state
         for state in domain_states
         if cluster in (None, state.cluster)
     ]
+    if zone is not None:
+        states = dns.select_zone(states, zone.lower().rstrip("."))
     if output == "json":
         sys.stdout.write(dns.to_json(states, network=network.name) + "\n")
     elif output == "table":
-        dns.text(results(colour=color), states)
+        dns.print_table(results(colour=color), states)
     else:
-        dns.recipes(states, output)
+        dns.print_changes(states, output, provider)
     return ExitCode.OK if all(state.ready for state in states) else ExitCode.UNREACHABLE

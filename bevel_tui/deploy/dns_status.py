@@ -17,7 +17,10 @@ from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.network.model import Network
+from bevel_tui.reachability.dns.terraform import detect_provider
 from bevel_tui.records.dns import DomainState
+from bevel_tui.records.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.steps import DnsStep
 
 
@@ -45,14 +48,14 @@ async def read_domain_states(
 
 async def _read_domain_state(run: Run, reach: Reach, step: DnsStep) -> DomainState:
     access = run.clusters[step.cluster]
+    gateway = gateway_of(run.plan, step)
     state = DomainState(
         cluster=step.cluster,
         domain=step.domain,
         mode=step.mode,
-        service=service_of(run.plan.steps, step),
+        service=service_of(run.plan.steps, step) if gateway.service.kind == "Service" else None,
         context=access.context,
     )
-    gateway = gateway_of(run.plan, step)
     try:
         service = await read_gateway_service(access.client.get, gateway)
     except ApiError as error:
@@ -60,9 +63,10 @@ async def _read_domain_state(run: Run, reach: Reach, step: DnsStep) -> DomainSta
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     if not gateway_addresses:
         missing_part = "an address of" if service is not None else "the deployment of"
-        return state.model_copy(update={"problem": f"{missing_part} the gateway's Service {state.service}"})
+        return state.model_copy(update={"problem": f"{missing_part} {gateway.title}"})
     async with aclosing(reach.gate(access, step, gateway_addresses, patience=0)) as states:
         dns_state = await anext(states)
+    announced = {key: text for key, text in get_annotations(service or {}).items() if key in ANNOTATIONS}
     hindrance = ""
     if not dns_state.ready and step.mode == "external-dns" and step.domain:
         with suppress(ApiError):
@@ -73,7 +77,10 @@ async def _read_domain_state(run: Run, reach: Reach, step: DnsStep) -> DomainSta
         update={
             "ready": dns_state.ready,
             "addresses": gateway_addresses,
-            "records": reach.records(step, gateway_addresses),
+            "records": dns_state.records,
+            "changes": dns_state.changes,
+            "annotations": None if gateway.address else announced,
+            "dns_provider": detect_provider(dns_state.servers, run.network.cluster(step.cluster).provider),
             "servers": dict(dns_state.servers),
             "zone": dns_state.zone,
             "problem": dns_state.waiting_for,

@@ -160,8 +160,8 @@ NAME_KINDS: tuple[CheckKind, ...] = (
         "dns-resolves",
         "Does the host name resolve?",
         "a host name",
-        "The answer from each server with its TTL. Recursive resolvers are queried only if an authoritative "
-        "server has a record for the name. A resolver with a stale answer causes a warning.",
+        "The answer from each server with its TTL. If the public servers lack the record, a private "
+        "zone of this machine's resolvers or of the cluster counts. A resolver with a stale answer causes a warning.",
         "The record is missing, or the authoritative servers return different answers or cannot be reached from this machine.",
         ("dns-zone",),
         (
@@ -189,6 +189,7 @@ NAME_KINDS: tuple[CheckKind, ...] = (
             Failure(
                 "dns-split-horizon", "a resolver uses a different zone with the same name (split horizon); warning"
             ),
+            Failure("dns-only-inside", "pods resolve the name, but this machine does not; warning"),
             Failure("dns-dnssec-bogus", "a resolver rejects the zone's signatures; warning"),
             Failure("dns-rebind-protection", "a resolver filters out private addresses; warning"),
             Failure("dns-resolver-fails", "a resolver refuses the query, or cannot reach the zone's servers; warning"),

@@ -40,6 +40,7 @@ _READ_ONCE = frozenset({"lb-address", "port-on-service"})
 #: failures that the component itself reports; after this many seconds with the same one, a retry is useless
 _ANSWERED = ("-answer", "-trust", "-wrong-name", "-expired")
 _LASTING = 10.0
+_OUTSIDE = "tcp-only-inside"
 _NUMBERS = re.compile(r"\d+")
 
 #: default limit for simultaneous connections of one caller's checks
@@ -263,9 +264,15 @@ class _Run:
 
     async def _check_connection(self, endpoint: Endpoint, target: Target) -> Verdict:
         address = f"{target.via}:{target.port}"
-        return await self.edge(
-            "tcp-connect", address, lambda: self._run_probe("tcp-connect", endpoint, connection_probes.tcp(target))
-        )
+
+        async def connect() -> Verdict:
+            verdict = await self._run_probe("tcp-connect", endpoint, connection_probes.tcp(target))
+            if verdict.passed or endpoint.host not in self.names.only_inside:
+                return verdict
+            summary = "this machine is outside the clusters' network, so only their pods can test the connection"
+            return Verdict("skipped", summary, (verdict.words,), code=_OUTSIDE)
+
+        return await self.edge("tcp-connect", address, connect)
 
     async def _check_name(self, endpoint: Endpoint, gateway: Verdict) -> Verdict:
         """Whether the host leads to the gateway. An IP address needs no DNS."""
@@ -353,7 +360,7 @@ class _Run:
             last_verdict, since = current_verdict, since if current_verdict == last_verdict else loop.time()
             lasts = (verdict.code or "").endswith(_ANSWERED) and loop.time() - since >= _LASTING
             # Nodes reconnect to their peers within a minute after a gateway's restart.
-            enough = verdict.passed and verdict.code != "ledger-few-peers"
+            enough = (verdict.passed and verdict.code != "ledger-few-peers") or verdict.code == _OUTSIDE
             if enough or check in _READ_ONCE or lasts or loop.time() + pause > self.deadline:
                 break
             await asyncio.sleep(pause)

@@ -9,17 +9,10 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Sequence
 
+from bevel_tui.reachability.gateway_addresses import choose_addresses
+from bevel_tui.reachability.gateway_addresses import is_ip as is_ip  # noqa: PLC0414 - a re-export
 from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.external_dns_annotations import list_names
-
-
-def is_ip(text: str) -> bool:
-    """Whether `text` is an IPv4 or IPv6 address."""
-    try:
-        ipaddress.ip_address(text)
-    except ValueError:
-        return False
-    return True
 
 
 def normalize_address(address: str) -> str:
@@ -40,17 +33,18 @@ def records(
 
     The wildcard comes first, because the ledger needs it. The record of the domain itself is for users who type it.
     Then come wildcards for those `hosts` that are outside of the domain, because an organization can have its own. A host
-    name gives a CNAME. Without an address there is no record. In the mode external-dns, only the names on the gateway's
+    name gives a CNAME. Without a publishable address there is no record. In the mode external-dns, only the names on the gateway's
     Service get a record.
     """
     dns_records: list[DnsRecord] = []
+    addresses = choose_addresses(addresses)
     gateway_names = [normalize_address(address) for address in addresses if not is_ip(address)]
     other_domains = dict.fromkeys(find_parent_domain(host, domain) for host in hosts if not is_ip(host))
     names = (f"*.{domain}", domain, *(f"*.{other}" for other in other_domains if other != domain))
     for name in list_names(domain, hosts) if mode == "external-dns" else names:
         if gateway_names:
-            # DNS allows only one CNAME per name
-            dns_records.append(DnsRecord(name=name, type="CNAME", value=gateway_names[0], ttl=ttl))
+            if name != gateway_names[0]:  # the gateway's own name has its record
+                dns_records.append(DnsRecord(name=name, type="CNAME", value=gateway_names[0], ttl=ttl))
             continue
         for address in addresses:
             kind = ipaddress.ip_address(address).version
@@ -67,16 +61,8 @@ def zone_line(record: DnsRecord) -> str:
 
 
 def zone_lines(wanted: Sequence[DnsRecord]) -> tuple[str, ...]:
-    """Records as lines of a zone file. Comments explain the limits of a CNAME."""
-    lines = [zone_line(record) for record in wanted]
-    names = {record.name for record in wanted}
-    bare = next((record for record in wanted if record.type == "CNAME" and f"*.{record.name}" in names), None)
-    if bare is not None:
-        lines.append(
-            f"; if {bare.name} is itself a zone, it cannot be a CNAME: make it an ALIAS (ANAME) to {bare.value},"
-        )
-        lines.append("; or omit the record: the ledger uses only subdomains")
-    return tuple(lines)
+    """Records as lines of a zone file."""
+    return tuple(map(zone_line, wanted))
 
 
 def leads_there(addresses: Sequence[str], chain: Sequence[str], expected: Sequence[str], behind: Sequence[str]) -> bool:

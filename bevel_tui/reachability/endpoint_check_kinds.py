@@ -60,6 +60,7 @@ CONNECTION_KINDS: tuple[CheckKind, ...] = (
             Failure("tcp-refused", "The connection is refused because no program is listening on the port."),
             Failure("tcp-timeout", "The connection times out because a firewall is dropping the packets."),
             Failure("tcp-unreachable", "There is no network route to the address."),
+            Failure("tcp-only-inside", "This machine can neither resolve the name nor connect, so only pods test it."),
         ),
     ),
     CheckKind(

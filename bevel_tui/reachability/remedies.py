@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bevel_tui.reachability.dns_records import records, zone_line
+from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, describe_unpublishable
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
@@ -44,7 +45,7 @@ class Remedies:
 
     def create(self, host: str) -> str:
         """A DNS record is missing."""
-        return f"Create: {self.records(host)}"
+        return UNPUBLISHABLE_REMEDY if describe_unpublishable(self.addresses) else f"Create: {self.records(host)}"
 
     def replace(self, host: str, answered: Sequence[str]) -> str:
         """A DNS record leads to another target."""

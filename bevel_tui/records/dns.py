@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pydantic import BaseModel, ConfigDict
 
-from bevel_tui.records.events import DnsRecord
+from bevel_tui.records.events import DnsChange, DnsRecord
 
 
 class DomainState(BaseModel):
@@ -15,6 +15,9 @@ class DomainState(BaseModel):
     - `zone`: None if it was not found or not requested (mode skip).
     - `problem`: the missing part in one line; empty if `ready`.
     - `hindrance`: the reason why external-dns will not create the records, with a remedy; empty if there is none.
+    - `changes`: `records` compared with their zones.
+    - `service`: None for a Gateway. `annotations`: those for external-dns that the Service has; None if it was not read.
+    - `dns_provider`: the cloud that probably hosts the zone, as in `clusters[].provider`.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
@@ -31,3 +34,6 @@ class DomainState(BaseModel):
     context: str | None = None
     problem: str = ""
     hindrance: str = ""
+    changes: tuple[DnsChange, ...] = ()
+    annotations: dict[str, str] | None = None
+    dns_provider: str | None = None

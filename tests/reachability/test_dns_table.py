@@ -109,6 +109,7 @@ def no_record(w: World) -> None:
 
 
 def not_delegated(w: World) -> None:
+    w.near.zones.pop("example.test")
     w.delegate("")
 
 
@@ -149,6 +150,8 @@ def servers_disagree(w: World) -> None:
 
 
 def tcp_blocked(w: World) -> None:
+    w.near.zones.pop("example.test")
+
     def cut(query: dns.message.Message) -> bytes:
         response = dns.message.make_response(query)
         response.flags |= dns.flags.TC
@@ -175,6 +178,7 @@ def lame_upward_referral(w: World) -> None:
 
 
 def lame_all(w: World) -> None:
+    w.near.zones.pop("example.test")
     w.one.misbehave = w.two.misbehave = refuse(dns.rcode.REFUSED)
 
 
@@ -188,6 +192,7 @@ def silent_all(w: World) -> None:
 
 
 def nameservers_without_address(w: World) -> None:
+    w.near.zones.pop("example.test")
     w.delegate("example 300 IN NS ns.gone.test.\n")
 
 
@@ -202,6 +207,7 @@ def delegation_differs(w: World) -> None:
 
 
 def delegation_sideways(w: World) -> None:
+    w.near.zones.pop("example.test")
     w.tld.misbehave = refer("elsewhere.test.", "ns1.elsewhere.test.")
 
 
@@ -210,6 +216,7 @@ def no_resolver(w: World) -> None:
 
 
 def zone_cannot_answer(w: World) -> None:
+    w.near.zones.pop("example.test")
     for server in (w.one, w.two):
         only_for_host(server, refuse(dns.rcode.SERVFAIL))
 

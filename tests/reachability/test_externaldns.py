@@ -156,3 +156,20 @@ def test_what_stands_in_the_environment_counts_as_the_arguments_do() -> None:
     (controller,) = find_controllers([one])
     assert controller.option("source") == ("ingress", "service")
     assert (controller.owner, controller.blind) == ("n-east", True)
+
+
+@pytest.mark.parametrize(
+    ("other", "responsible"),
+    [
+        ("--annotation-filter=audience=private", "--annotation-filter=audience=public"),
+        ("--namespace=shop", "--namespace=edge"),
+        ("--aws-zone-type=private", "--aws-zone-type=public"),
+        ("--dry-run", "--policy=sync"),
+    ],
+)
+def test_the_responsible_one_of_two_controllers_is_judged(other, responsible):
+    from bevel_tui.reachability.dns.external_dns import Controller, choose_controller
+
+    both = [Controller("dns", name, True, ("--source=service", name), "default") for name in (other, responsible)]
+    metadata = {"annotations": {"audience": "public"}}
+    assert choose_controller(both, "east.test", "edge/front", metadata, is_private=False).name == responsible

@@ -40,7 +40,7 @@ class Script:
         self.followed: list[tuple[float, str]] = []
         self.asked: list[tuple[float, str]] = []
 
-    async def lookup(self, name: str) -> Lookup:
+    async def lookup(self, name: str, **_) -> Lookup:
         self.asked.append((asyncio.get_running_loop().time(), name))
         answers = self.rounds.pop(0) if len(self.rounds) > 1 else self.rounds[0]
         return merge_answers(name, self.zone, answers)
@@ -52,8 +52,8 @@ class Script:
         self.followed.append((asyncio.get_running_loop().time(), lookup.name))
         return self.resolvers(lookup.name)
 
-    async def wildcard(self, domain: str) -> tuple[Answer, ...]:
-        raise AssertionError("an authority is known: nobody else may be asked")
+    async def find_gateway_addresses(self, addresses) -> tuple[str, ...]:
+        return ()
 
 
 async def states(script, hosts=("rpc.east.test",), expected=GATEWAY, **more):
@@ -113,7 +113,7 @@ async def test_a_stale_address_beside_the_right_one_keeps_it_shut():
 @pytest.mark.looptime
 async def test_every_host_must_lead_there_not_only_the_first():
     class PerName(Script):
-        async def lookup(self, name: str) -> Lookup:
+        async def lookup(self, name: str, **_) -> Lookup:
             late = name == "ca.east.test" and asyncio.get_running_loop().time() < 10
             self.asked.append((0, name))
             return merge_answers(name, ZONE, (says(ONE) if late else says(ONE, "203.0.113.10"),))
@@ -148,18 +148,9 @@ async def test_the_wait_names_who_is_awaited():
 
 
 @pytest.mark.looptime
-async def test_closed_port_53_is_said_and_the_wildcard_decides():
-    class Blocked(Script):
-        async def wildcard(self, domain: str) -> tuple[Answer, ...]:
-            there = asyncio.get_running_loop().time() > 5
-            return (says(Server("192.0.2.53"), "203.0.113.10") if there else says(Server("192.0.2.53")),)
-
-    script = Blocked((), zone=Zone(None, (), "no answer from the servers for test (a.test)"))
-    first, last = await states(script)
-    assert first.servers["authority"] == "no answer from the servers for test (a.test)"
-    assert first.servers["192.0.2.53"].startswith("*.east.test: no such name")
-    assert "no authoritative server can be reached" in first.waiting_for
-    assert last.ready
+async def test_a_proxy_of_cloudflare_is_named_as_the_cause():
+    first, *_ = await states(Script((says(ONE, "104.21.5.6"),), AGREED))
+    assert "DNS only" in first.waiting_for
 
 
 async def test_a_load_balancers_host_name_becomes_an_alias(name_server):
@@ -178,7 +169,6 @@ async def test_a_load_balancers_host_name_becomes_an_alias(name_server):
         ("east.test", "CNAME", "lb-1.elb.cloud.test"),
     ]
     assert seen[0].zone_lines[0] == "*.east.test. 300 IN CNAME lb-1.elb.cloud.test."
-    assert "ALIAS" in seen[0].zone_lines[2]
     assert seen[-1].ready
     assert seen[-1].addresses == ("192.0.2.9",)
 
@@ -289,7 +279,6 @@ async def test_gate_asks_resolvers_after_authoritative_servers(name_server):
     tld.zone("test", "ns1 300 IN A 192.0.2.1\neast 300 IN NS a.east\na.east 300 IN A 192.0.2.2\n")
     authority.zone("east.test", "a 300 IN A 192.0.2.2\n", servers=("a.east.test.",))
     near.zone("test", "ns1 300 IN A 192.0.2.1\n")
-    near.zone("east.test", "* 300 IN A 203.0.113.10\n")
     routes = {"192.0.2.250:53": near.where, "192.0.2.1:53": tld.where, "192.0.2.2:53": authority.where}
     resolver = Resolver(Dialer(routes), recursive=(Server("192.0.2.250"),), timeout=5.0)
     hosts, rounds = ("rpc.east.test", "ca.east.test"), 0
@@ -299,6 +288,7 @@ async def test_gate_asks_resolvers_after_authoritative_servers(name_server):
             assert not {name for name, *_ in near.asked} & set(hosts)
             one = "rpc 300 IN A 203.0.113.10\n" if rounds == 1 else "* 300 IN A 203.0.113.10\n"
             authority.zone("east.test", f"a 300 IN A 192.0.2.2\n{one}", servers=("a.east.test.",))
+            near.zone("east.test", one)
     assert rounds == 4, "without the record, with one of two, with all, and ready"
     assert {name for name, *_ in near.asked} >= set(hosts)
     assert state.servers["resolver 192.0.2.250"] == RIGHT

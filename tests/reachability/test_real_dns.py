@@ -128,7 +128,7 @@ def _internet(servers: RealDns) -> Internet:
         more=f"remote:\n  - id: bind\n    address: 127.0.0.1@{ports['bind']}\n"
         "  - id: nobody\n    address: 127.0.0.1@1\n",
         more_zones="".join(
-            f"  - domain: {name}\n    file: {servers.folder}/{name}.zone\n    dnssec-signing: on\n"
+            f"  - domain: {name}\n    file: {servers.folder}/{name}.zone\n    dnssec-signing: on\n    acl: update\n"
             for name in ("signed.test", "rolled.test")
         )
         + "  - domain: from-bind.test\n    master: bind\n    acl: [notify, transfer]\n"
@@ -374,8 +374,9 @@ async def test_split_horizon_by_views(net):
 
 
 async def test_a_firewall_that_knows_udp_only(net):
-    async with relayed(Relay(net.bind), Relay(net.knot)) as (one, two):
-        results = await check(net, host("big"), "east.big.test", net.resolver(**{ONE: one, TWO: two}), MANY)
+    async with relayed(Relay(net.bind), Relay(net.knot), Relay(net.near)) as (one, two, near):
+        resolver = net.resolver(**{ONE: one, TWO: two, NEAR: near})
+        results = await check(net, host("big"), "east.big.test", resolver, MANY)
     (found,) = [r for r in results if r.code is not None]
     assert (found.id, found.code) == ("dns-resolves", "dns-tcp-blocked")
 
@@ -427,6 +428,16 @@ async def test_gate_waits_until_the_secondary_server_is_updated(net, primary):
     assert seen[-1].ready
     assert seen[-1].servers[f"resolver {NEAR}"] == GATEWAY
     assert net.heard(f"rpc.{domain}")
+
+
+async def test_the_search_for_a_private_zone_hides_no_signed_record(net):
+    """A validating resolver may infer from one signed denial that all names nearby are missing."""
+    name, resolver = host("signed", "rpc.west"), net.resolver()
+    assert (await resolver.lookup(name)).outcome == "nxdomain"
+    assert await resolver.wire.has_signed_gaps(Server(TWO), name)
+    updater = Updater(Dialer(), net.knot.where, Key("updater", "hmac-sha256", net.key))
+    await updater.publish("west.signed.test", records("west.signed.test", [GATEWAY], 300), "n1")
+    assert net.near.ask(name, "A", recursion=True).answer
 
 
 async def publish(net: Internet, domain: str) -> None:

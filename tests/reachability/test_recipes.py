@@ -1,156 +1,227 @@
-"""The records of a domain in every form: what is written is what that DNS takes, and never more than the records."""
+"""Each format of `bevel-tui dns` against its real program, in zones that already have an owner's records."""
 
 from __future__ import annotations
 
 import json
+import os
 import shlex
+import shutil
+import socket
+import subprocess
 
-import dns.rdatatype
-import dns.zone
 import pytest
 
-from bevel_tui.cli.dns import FORMS as CLI_FORMS
-from bevel_tui.reachability.dns.record_formats import FORMS, Recipe, render
+from bevel_tui import api
+from bevel_tui.cli import dns as command
+from bevel_tui.output.dns import print_changes, select_zone
+from bevel_tui.reachability.dns import terraform
+from bevel_tui.reachability.dns.record_formats import FORMS, render_changes
+from bevel_tui.reachability.dns.zone_changes import NameContent, list_changes
 from bevel_tui.reachability.dns_records import records
+from bevel_tui.records.dns import DomainState
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import DnsRecord, DnsWaiting
+from tests.reachability.realdns import RealDns, free_port, program, until
 
-DOMAIN = "east.example.com"
 BALANCER = "a1b2.elb.eu-west-1.amazonaws.com"
+HEAD = "$TTL 77\n@ SOA ns admin 1 7200 900 1209600 60\n@ NS ns\nns A 192.0.2.1\n"
+#: east moves from an address to an alias, west changes one address, and the name west serves somebody's web site
+PRESENT = {
+    "*.east.corp.test": ["198.51.100.1"],
+    "east.corp.test": ["198.51.100.1"],
+    "*.west.corp.test": ["198.51.100.2", "203.0.113.2"],
+    "west.corp.test": ["198.51.100.80"],
+}
+EXPECTED = {
+    ("*.east.corp.test.", "CNAME", f"{BALANCER}."),
+    ("east.corp.test.", "CNAME", f"{BALANCER}."),
+    ("*.west.corp.test.", "A", "203.0.113.2"),
+    ("*.west.corp.test.", "AAAA", "2001:db8::2"),
+    ("west.corp.test.", "A", "198.51.100.80"),
+}
 
 
-def recipe(*addresses: str, zone: str | None = "example.com", **more: str) -> Recipe:
-    return Recipe(DOMAIN, records(DOMAIN, addresses, 120), zone=zone, **more)
+def make_state(domain, *addresses, zone="corp.test", **content):
+    wanted = records(domain, addresses, 120)
+    contents = {
+        record.name: NameContent(
+            zone,
+            tuple(DnsRecord(name=record.name, type="A", value=each, ttl=77) for each in PRESENT.get(record.name, ())),
+            **content,
+        )
+        for record in wanted
+    }
+    return DomainState(cluster="c", domain=domain, mode="manual", changes=list_changes(wanted, contents))
 
 
-BOTH = recipe("203.0.113.10", "2001:db8::10")
-ALIAS = recipe(BALANCER)
+STATES = [make_state("east.corp.test", BALANCER), make_state("west.corp.test", "203.0.113.2", "2001:db8::2")]
+PARTNER = make_state("farm.partner.test", "203.0.113.3", zone="partner.test")
+CHANGES = [change for state in STATES for change in state.changes]
+
+
+def require(name):
+    return shutil.which(name) or pytest.skip(f"{name} is not installed")
 
 
 def test_the_command_line_offers_every_form():
-    assert CLI_FORMS == FORMS
+    assert (command.FORMS, command.PROVIDERS) == (FORMS, terraform.PROVIDERS)
 
 
-def test_the_table_is_aligned_and_complete():
-    head, *rows = render(BOTH, "table").splitlines()
-    assert head.split() == ["NAME", "TYPE", "TTL", "VALUE"]
-    assert [row.split() for row in rows] == [
-        ["*.east.example.com", "A", "120", "203.0.113.10"],
-        ["*.east.example.com", "AAAA", "120", "2001:db8::10"],
-        ["east.example.com", "A", "120", "203.0.113.10"],
-        ["east.example.com", "AAAA", "120", "2001:db8::10"],
-    ]
-    assert len({line.index(word) for line, word in zip(rows, ["203", "2001", "203", "2001"], strict=True)}) == 1
-
-
-@pytest.mark.parametrize("one", [BOTH, ALIAS], ids=["addresses", "alias"])
-def test_a_zone_file_takes_the_lines(one: Recipe):
-    soa = "@ 300 IN SOA ns1 admin 1 7200 900 1209600 60\n@ 300 IN NS ns1\nns1 300 IN A 192.0.2.1\n"
-    zone = dns.zone.from_text(soa + render(one, "zone"), origin="example.com", relativize=False)
-    found = {
-        (str(name).rstrip("."), dns.rdatatype.to_text(data.rdtype), str(data).rstrip("."))
-        for name, _, data in zone.iterate_rdatas()
-        if str(name).endswith("east.example.com.")
+@pytest.mark.outside
+def test_the_aws_cli_applies_one_batch_for_two_clusters(tmp_path):
+    aws, moto, port = require("aws"), require("moto_server"), free_port()
+    variables = {
+        **{
+            name: value
+            for name, value in os.environ.items()
+            if not name.startswith("AWS_") and "proxy" not in name.lower()
+        },
+        **dict.fromkeys(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), "dummy"),
+        **dict.fromkeys(("AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"), os.devnull),
+        "AWS_DEFAULT_REGION": "us-east-1",
+        "AWS_EC2_METADATA_DISABLED": "true",
     }
-    assert found == {(r.name, r.type, r.value) for r in one.records}
 
+    def route53(*arguments):
+        argv = [aws, "--endpoint-url", f"http://127.0.0.1:{port}", "--output", "json", "route53", *arguments]
+        return json.loads(subprocess.run(argv, env=variables, check=True, stdout=subprocess.PIPE).stdout)
 
-def test_route53_gets_one_change_per_record_set():
-    batch = json.loads(render(recipe("203.0.113.10", "203.0.113.11"), "route53"))
-    assert [change["ResourceRecordSet"] for change in batch["Changes"]] == [
+    def is_listening():
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    owners = [
         {
-            "Name": f"{name}.",
-            "Type": "A",
-            "TTL": 120,
-            "ResourceRecords": [{"Value": "203.0.113.10"}, {"Value": "203.0.113.11"}],
+            "Action": "CREATE",
+            "ResourceRecordSet": {
+                "Name": f"{name}.",
+                "Type": "A",
+                "TTL": 77,
+                "ResourceRecords": [{"Value": v} for v in values],
+            },
         }
-        for name in ("*.east.example.com", "east.example.com")
+        for name, values in PRESENT.items()
+    ]
+    with subprocess.Popen([moto, "-H", "127.0.0.1", "-p", str(port)], env=variables, cwd=tmp_path) as server:
+        try:
+            until(is_listening, "moto listens", 120)
+            zone = route53("create-hosted-zone", "--name", "corp.test", "--caller-reference", "1")["HostedZone"]["Id"]
+            for batch in (json.dumps({"Changes": owners}), render_changes(CHANGES, "route53")):
+                route53("change-resource-record-sets", "--hosted-zone-id", zone, "--change-batch", batch)
+            sets = route53("list-resource-record-sets", "--hosted-zone-id", zone)["ResourceRecordSets"]
+        finally:
+            server.terminate()
+    stored = {
+        (each["Name"].replace("\\052", "*"), each["Type"], one["Value"])
+        for each in sets
+        for one in each["ResourceRecords"]
+    }
+    assert {record for record in stored if record[1] not in ("NS", "SOA")} == EXPECTED
+
+
+@pytest.mark.outside
+def test_nsupdate_changes_each_zone_and_refuses_a_stale_update(tmp_path):
+    nsupdate, servers = program("nsupdate"), RealDns(tmp_path)
+    present = "".join(f"{name}. A {value}\n" for name, values in PRESENT.items() for value in values)
+    try:
+        bind = servers.bind({"corp.test": HEAD + present, "partner.test": HEAD}, zone_options="allow-update { any; };")
+        text = f"server 127.0.0.1 {bind.port}\n{render_changes([*CHANGES, *PARTNER.changes], 'nsupdate')}\n"
+        assert [subprocess.run([nsupdate], input=text, text=True, check=False).returncode for _ in range(2)] == [0, 2]
+        names = (*PRESENT, "*.farm.partner.test")
+        answers = [each for name in names for kind in ("A", "AAAA") for each in bind.ask(name, kind).answer]
+    finally:
+        servers.stop()
+    stored = {(str(each.name), each.rdtype.name, str(value)) for each in answers for value in each}
+    assert stored == {*EXPECTED, ("*.farm.partner.test.", "A", "203.0.113.3")}
+
+
+@pytest.mark.outside
+@pytest.mark.parametrize("domain", ["corp.test", "north.corp.test"])
+def test_named_checkzone_accepts_an_alias_also_for_the_apex(tmp_path, domain):
+    lines = render_changes([*make_state(domain, BALANCER).changes, *CHANGES], "zone")
+    (tmp_path / "zone").write_text(f"{HEAD}{lines}\n")
+    subprocess.run([program("named-checkzone"), "corp.test", tmp_path / "zone"], check=True)
+    assert f"*.{domain}. 120 IN CNAME {BALANCER}." in lines
+
+
+@pytest.mark.outside
+@pytest.mark.parametrize("provider", terraform.PROVIDERS)
+def test_terraform_reads_the_file_and_finds_it_formatted(provider):
+    text = render_changes([*CHANGES, *PARTNER.changes], "terraform", provider) + "\n"
+    argv = [shutil.which("tofu") or require("terraform"), "fmt", "-"]
+    variables = {**os.environ, "CHECKPOINT_DISABLE": "1"}
+    assert subprocess.run(argv, input=text, text=True, env=variables, check=True, stdout=subprocess.PIPE).stdout == text
+    heads = [line for line in text.splitlines() if line.endswith("{")]
+    assert len(heads) == len(set(heads))
+    assert sum(head.startswith("resource") for head in heads) == 6
+
+
+def list_commands(changes, form):
+    return [" ".join(shlex.split(line)) for line in render_changes(changes, form).splitlines()]
+
+
+def test_azure_deletes_an_address_before_it_creates_an_alias():
+    place = "--resource-group $RESOURCE_GROUP --zone-name corp.test"
+    assert list_commands([CHANGES[0], CHANGES[2]], "azure") == [
+        f"az network dns record-set a delete {place} --name *.east --yes",
+        f"az network dns record-set cname create {place} --name *.east --ttl 120",
+        f"az network dns record-set cname set-record {place} --record-set-name *.east --cname {BALANCER}",
+        f"az network dns record-set a remove-record {place} --record-set-name *.west --ipv4-address 198.51.100.2",
+        f"az network dns record-set aaaa create {place} --name *.west --ttl 120",
+        f"az network dns record-set aaaa add-record {place} --record-set-name *.west --ipv6-address 2001:db8::2",
+    ]
+    private = make_state("north.corp.test", "10.0.0.1", is_private=True).changes
+    assert all(line.startswith("az network private-dns ") for line in list_commands(private, "azure"))
+
+
+def test_gcloud_creates_updates_and_deletes():
+    assert [
+        line.removeprefix("gcloud dns record-sets ") for line in list_commands([CHANGES[0], CHANGES[2]], "gcp")
+    ] == [
+        "delete *.east.corp.test. --zone=$MANAGED_ZONE --type=A",
+        f"create *.east.corp.test. --zone=$MANAGED_ZONE --type=CNAME --ttl=120 --rrdatas={BALANCER}.",
+        "update *.west.corp.test. --zone=$MANAGED_ZONE --type=A --ttl=120 --rrdatas=203.0.113.2",
+        "create *.west.corp.test. --zone=$MANAGED_ZONE --type=AAAA --ttl=120 --rrdatas=2001:db8::2",
     ]
 
 
-@pytest.mark.parametrize(
-    ("form", "one", "wanted"),
-    [
-        (
-            "azure",
-            BOTH,
-            [
-                "az network dns record-set a create --resource-group $RESOURCE_GROUP --zone-name example.com --name *.east --ttl 120",
-                "az network dns record-set a add-record --resource-group $RESOURCE_GROUP --zone-name example.com "
-                "--record-set-name *.east --ipv4-address 203.0.113.10",
-                "az network dns record-set aaaa create --resource-group $RESOURCE_GROUP --zone-name example.com --name *.east --ttl 120",
-                "az network dns record-set aaaa add-record --resource-group $RESOURCE_GROUP --zone-name "
-                "example.com --record-set-name *.east --ipv6-address 2001:db8::10",
-            ],
-        ),
-        (
-            "azure",
-            ALIAS,
-            [
-                "az network dns record-set cname create --resource-group $RESOURCE_GROUP --zone-name example.com --name *.east --ttl 120",
-                "az network dns record-set cname set-record --resource-group $RESOURCE_GROUP --zone-name "
-                f"example.com --record-set-name *.east --cname {BALANCER}",
-            ],
-        ),
-        (
-            "gcp",
-            BOTH,
-            [
-                "gcloud dns record-sets create *.east.example.com. --zone=$MANAGED_ZONE --type=A --ttl=120 --rrdatas=203.0.113.10",
-                "gcloud dns record-sets create *.east.example.com. --zone=$MANAGED_ZONE --type=AAAA --ttl=120 --rrdatas=2001:db8::10",
-            ],
-        ),
-        (
-            "digitalocean",
-            ALIAS,
-            [
-                f"doctl compute domain records create example.com --record-type CNAME --record-name *.east --record-data {BALANCER}. --record-ttl 120",
-                f"doctl compute domain records create example.com --record-type CNAME --record-name east --record-data {BALANCER}. --record-ttl 120",
-            ],
-        ),
-        (
-            "external-dns",
-            recipe("203.0.113.10", service="ambassador/emissary", context="kind east"),
-            [
-                "kubectl --context kind east -n ambassador annotate service emissary --overwrite "
-                "external-dns.alpha.kubernetes.io/hostname=*.east.example.com.,east.example.com. "
-                "external-dns.kubernetes.io/hostname=*.east.example.com.,east.example.com."
-            ],
-        ),
-    ],
-    ids=["azure", "azure alias", "gcp", "digitalocean alias", "external-dns"],
-)
-def test_commands_say_each_record_once(form, one, wanted):
-    said = [shlex.split(line) for line in render(one, form).splitlines()]
-    # a blank inside a word is a quoted one: the shell must see it as one word
-    assert [" ".join(words) for words in said[: len(wanted)]] == wanted
-    assert not any("*" in word and word not in shlex.split(shlex.quote(word)) for words in said for word in words)
-
-
-def test_nsupdate_overwrites_nobodys_record():
-    one = Recipe(DOMAIN, BOTH.records, zone="example.com", server="ns1.example.com:5353")
-    lines = render(one, "nsupdate").splitlines()
-    assert lines[:4] == [
-        "server ns1.example.com 5353",
-        "zone example.com.",
-        "prereq nxrrset *.east.example.com. A",
-        "update add *.east.example.com. 120 A 203.0.113.10",
+def test_doctl_deletes_only_the_outdated_record():
+    listing = "1 A west 198.51.100.2\n2 A *.west 203.0.113.2\n3 A *.west 198.51.100.2"
+    doctl = f'doctl() {{ shift 3; if [ "$1" = list ]; then echo "{listing}"; else echo "$@"; fi; }}\n'
+    calls = subprocess.run(
+        ["sh", "-c", doctl + render_changes([CHANGES[2]], "digitalocean")], check=True, capture_output=True, text=True
+    )
+    assert calls.stdout.splitlines() == [
+        "delete corp.test 3 --force",
+        "create corp.test --record-type AAAA --record-name *.west --record-data 2001:db8::2 --record-ttl 120",
     ]
-    assert lines[-1] == "send"
 
 
-def test_nsupdate_makes_no_alias_beside_another_record():
-    """The server would pass over it, and say that all is well."""
-    lines = render(recipe(BALANCER, zone="example.com"), "nsupdate").splitlines()
-    assert "prereq nxdomain *.east.example.com." in lines
+def test_a_form_for_one_zone_says_how_to_select_it(capsys):
+    with pytest.raises(BevelError) as refusal:
+        print_changes([*STATES, PARTNER], "route53", None)
+    assert "--zone partner.test" in refusal.value.remedy
+    print_changes(select_zone([*STATES, PARTNER], "partner.test"), "route53", None)
+    assert len(json.loads(capsys.readouterr().out)["Changes"]) == 2
 
 
-@pytest.mark.parametrize("form", [form for form in FORMS if form not in ("table", "zone")])
-def test_a_zone_gets_no_alias_at_its_own_name(form):
-    text = render(recipe(BALANCER, zone=DOMAIN), form)
-    assert text.count(BALANCER) == (0 if form == "external-dns" else 1)
-    if form in ("azure", "digitalocean"):
-        assert "'*'" in text, "names are relative to the zone that holds them"
+def test_the_user_can_name_a_zone_that_only_pods_see():
+    (state,) = select_zone(STATES, "east.corp.test")
+    assert [(change.name, change.zone, change.present) for change in state.changes] == [
+        ("*.east.corp.test", "east.corp.test", None)
+    ]
 
 
-def test_without_a_known_zone_the_parent_is_taken():
-    assert recipe("203.0.113.10", zone=None).origin == "example.com"
-    assert Recipe("example.com", (), zone=None).origin == "example.com"
+def test_no_alias_stands_beside_the_domains_mail_records():
+    assert [change.name for change in make_state("north.corp.test", BALANCER, has_other_types=True).changes] == [
+        "*.north.corp.test"
+    ]
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_an_event_of_an_earlier_version_gives_every_form(form):
+    event = DnsWaiting(
+        step="s", cluster="c", domain="east.corp.test", records=records("east.corp.test", ["203.0.113.1"], 60)
+    )
+    text = api.dns_recipe(event, form)
+    assert ("--provider" if form == "terraform" else "*.east") in text

@@ -140,7 +140,8 @@ async def test_zone_and_servers_are_found_through_delegations(name_server):
         assert "rpc.east.example.test" in one.names()
         assert "rpc.east.example.test" in two.names()
         # politeness: the resolver was asked for the TLD and for a name server, never for ours
-        assert recursive.names() == {"test", "ns1.test", "b.hosting.test"}
+        names = {name for name in recursive.names() if not name.startswith("bevel-tui-")}
+        assert names == {"test", "ns1.test", "b.hosting.test"}
 
 
 async def test_recursive_resolvers_are_asked_only_for_existing_names(name_server):
@@ -198,18 +199,13 @@ async def test_a_company_resolver_that_holds_the_zone_is_its_authority(name_serv
     assert not any(recursion for name, _, recursion, _ in company.asked if name.endswith("corp.internal"))
 
 
-async def test_without_an_authority_only_random_labels_reach_the_resolver(name_server):
+async def test_without_an_authority_the_wildcard_is_asked_first(name_server):
     recursive = await name_server(recursive=True)
     recursive.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
     resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)
-    lookup = await resolver.lookup("rpc.east.example.test")
-    assert lookup.outcome == "no-authority"
-    assert "no resolver returned the name servers for .test" in lookup.words
-    (one,) = await resolver.wildcard("east.example.test")
-    (two,) = await resolver.wildcard("east.example.test")
-    assert one.addresses == ("192.0.2.7",)
-    assert one.name != two.name
-    assert not any(name == "rpc.east.example.test" and recursion for name, _, recursion, _ in recursive.asked)
+    assert (await resolver.lookup("rpc.east.example.test")).addresses == ("192.0.2.7",)
+    assert not (await resolver.lookup("rpc.west.example.test")).addresses
+    assert not any(name == "rpc.west.example.test" and recursion for name, _, recursion, _ in recursive.asked)
 
 
 async def test_servers_are_written_with_and_without_port():

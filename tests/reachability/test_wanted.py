@@ -5,12 +5,13 @@ from __future__ import annotations
 import ipaddress
 
 import dns.zone
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from bevel_tui.reachability.dns_records import is_ip, leads_there, records, zone_lines
 
-ADDRESSES = st.one_of(st.ip_addresses(v=4), st.ip_addresses(v=6)).map(str)
+ADDRESSES = st.one_of(st.ip_addresses(network="203.0.113.0/24"), st.ip_addresses(network="2001:db8::/32")).map(str)
 
 
 def test_both_families():
@@ -37,6 +38,29 @@ def test_zone_lines_are_a_zone_that_leads_there(addresses):
 def test_one_foreign_address_is_wrong(expected, foreign):
     right = {ipaddress.ip_address(address) for address in expected}
     assert leads_there((*expected, foreign), (), expected, ()) == (ipaddress.ip_address(foreign) in right)
+
+
+@pytest.mark.parametrize(
+    ("addresses", "values"),
+    [
+        (("10.20.0.5", "203.0.113.7"), {"203.0.113.7"}),
+        (("10.20.0.5", "10.20.0.6"), {"10.20.0.5", "10.20.0.6"}),
+        (("fd00::5", "203.0.113.7", "2001:db8::7"), {"203.0.113.7", "2001:db8::7"}),
+        (("192.168.1.5", "2001:db8::7"), {"192.168.1.5", "2001:db8::7"}),
+        (("127.0.0.1", "10.20.0.5"), {"10.20.0.5"}),
+        (("lb.corp.internal", "203.0.113.7"), {"203.0.113.7"}),
+        (("internal-a1.elb.amazonaws.com", "a2.elb.amazonaws.com"), {"a2.elb.amazonaws.com"}),
+        (("mesh.edge.svc.cluster.local", "10.20.0.5"), {"10.20.0.5"}),
+        (("mesh.edge.svc", "mesh.edge.svc.prod.local", "localhost", "0.0.0.0", "169.254.0.7"), set()),
+        (("lb.eu.svc.example.com",), {"lb.eu.svc.example.com"}),
+    ],
+)
+def test_records_name_only_addresses_for_clients(addresses, values):
+    assert {record.value for record in records("east.test", addresses, 60)} == values
+
+
+def test_the_gateways_own_name_gets_no_alias():
+    assert [record.name for record in records("east.test", ("east.test",), 60)] == ["*.east.test"]
 
 
 def test_no_answer_leads_nowhere():

@@ -18,6 +18,7 @@ from bevel_tui.clusters.interfaces import Cluster, PlanLike
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
+from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, Endpoint, ObjectRef, Recorded
@@ -69,9 +70,8 @@ async def find_address(fact: ClusterFact, cluster: str, client: Cluster, plan: P
     step = find_gateway_step(plan, cluster)
     service = await read_gateway_service(client.get, step) if step is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
-    for gateway_address in gateway_addresses:
-        if _is_ipv4(gateway_address):
-            return gateway_address
+    if ipv4_addresses := choose_addresses([address for address in gateway_addresses if _is_ipv4(address)]):
+        return ipv4_addresses[0]
     problem = f"has only {', '.join(gateway_addresses)}" if gateway_addresses else "has none"
     raise BevelError(
         Code.STEP_FAILED,

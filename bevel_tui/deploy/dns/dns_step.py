@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
-from collections.abc import Iterable
+from collections.abc import AsyncIterator, Iterable
 from dataclasses import replace
 
 from bevel_tui.deploy.dns import external_dns, gateway_move
@@ -15,9 +15,11 @@ from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.kube.client import ApiError
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
+from bevel_tui.reachability.dns.checks import ONLY_INSIDE, ONLY_INSIDE_REMEDY
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.reachability.dns.wait import GateState
 from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
 from bevel_tui.records import address_names
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code
@@ -39,6 +41,9 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     addresses = ctx.dns.gateway_addresses.get(step.address_step, ())
     if has_address_names(ctx, step):
         return await _check_address_names(ctx, step, addresses)
+    if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
+        text = f"No DNS record can lead to cluster {step.cluster}: {reason}."
+        return Result("failed", text, UNPUBLISHABLE_REMEDY, code=str(Code.GATEWAY_ADDRESS))
     former = await gateway_move.find_former_gateway(ctx, step)
     if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):
         return stopped
@@ -82,6 +87,10 @@ class _RecordWait:
     async def until_ready(self, addresses: tuple[str, ...]) -> GateState:
         """Return the state in which the names lead to these addresses."""
         states = self._ctx.tools.reach.gate(self._ctx.access(self._step), self._step, addresses)
+        async with contextlib.aclosing(states):
+            return await self._follow(states)
+
+    async def _follow(self, states: AsyncIterator[GateState]) -> GateState:
         state = await anext(states)
         while not state.ready:
             self._report_records(state)
@@ -119,7 +128,10 @@ class _RecordWait:
                 servers=dict(state.servers),
                 mode=step.mode,
                 zone=state.zone,
-                service=service_of(ctx.plan.steps, step),
+                service=service_of(ctx.plan.steps, step)
+                if gateway_of(ctx.plan, step).service.kind == "Service"
+                else None,
+                changes=state.changes,
                 context=ctx.access(step).context,
             )
         )
@@ -148,6 +160,9 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
             behind=dict(state.behind),
         )
     )
+    if state.is_only_inside:
+        text = f"Pods in cluster {step.cluster} resolve the names in {step.domain}, but this machine does not. {ONLY_INSIDE_REMEDY}"
+        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=ONLY_INSIDE))
     with contextlib.suppress(ApiError):
         await ctx.cancel.unless_stopped(query_early(ctx, step.cluster))
 
@@ -246,7 +261,7 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
     """
     gateway = gateway_of(ctx.plan, step)
     service = gateway.annotated_service
-    targets = ctx.dns.gateway_addresses.get(gateway.id, ()) if gateway.names_service else ()
+    targets = choose_addresses(ctx.dns.gateway_addresses.get(gateway.id, ())) if gateway.names_service else ()
     is_changed = await external_dns.announce(ctx.access(step), step, service, targets)
     if is_changed:
         ctx.effects.changed.add(step.id)

@@ -19,8 +19,10 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.reachability.dns import external_dns, external_dns_log
 from bevel_tui.reachability.dns.external_dns import CHECK, Controller, Facts
+from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, leads_there
+from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
 from bevel_tui.records.objects import get_status
@@ -144,13 +146,17 @@ async def check_external_dns(
         )
     if not controllers and access.simulation is not None and access.simulation.external_dns:
         return _build_result(access, domain, "ok", "the sandbox acts as external-dns")
-    controller = external_dns.choose_controller(controllers, domain)
-    registry = (
-        {name: await resolver.texts(name) for name in controller.registry_names(f"*.{domain}")} if controller else None
-    )
-    lookup = await resolver.lookup(f"bevel-tui-probe.{domain}")
     service_object = await read_gateway_service(access.client.get, gateway)
     gateway_addresses = balancer_addresses(service_object or {})
+    metadata = (service_object or {}).get("metadata")
+    lookup = await resolver.lookup(f"{PROBE_LABEL}.{domain}")
+    is_private_zone = lookup.source == "private-zone" or (
+        not lookup.addresses and bool(gateway_addresses) and all(map(is_private, gateway_addresses))
+    )
+    controller = external_dns.choose_controller(controllers, domain, service, metadata, is_private=is_private_zone)
+    registry = None
+    if controller is not None:
+        registry = {name: await resolver.texts(name, lookup) for name in controller.registry_names(f"*.{domain}")}
     # the addresses behind a load balancer's host name change, so any record counts there
     is_current = bool(lookup.addresses) and (
         not all(map(is_ip, gateway_addresses)) or leads_there(lookup.addresses, (), gateway_addresses, ())
@@ -168,7 +174,8 @@ async def check_external_dns(
             for owner, (cluster, other_domain) in owners.items()
             if cluster != access.name and controller is not None and controller.looks_after(other_domain)
         },
-        metadata=(service_object or {}).get("metadata"),
+        metadata=metadata,
+        is_private=is_private_zone,
         error=await _read_error(access, controller) if controller and not (is_current and controller.ready) else "",
         answered=lookup.outcome not in {"no-authority", "timeout"},
         missing_secret=await _find_missing_secret(access, controller) if controller and not controller.ready else "",
@@ -213,8 +220,8 @@ async def _find_missing_secret(access: Access, controller: Controller) -> str:
     return ""
 
 
-async def find_obstacle(access: Access, domain: str) -> str | None:
-    """Return why no external-dns of the cluster will remove the domain's records, or None.
+async def find_obstacle(access: Access, domain: str, ref: ObjectRef | None = None) -> str | None:
+    """Return why no external-dns of the cluster will remove the domain's records, or None. `ref` is the Service with the names.
 
     If the user may not list Deployments, the function assumes that external-dns works. Raises ApiError.
     """
@@ -224,7 +231,9 @@ async def find_obstacle(access: Access, domain: str) -> str | None:
         if error.status != 403:
             raise
         return None
-    controller = external_dns.choose_controller(controllers, domain)
+    service = await access.client.get(ref) if ref is not None else None
+    name = f"{ref.namespace}/{ref.name}" if ref is not None else None
+    controller = external_dns.choose_controller(controllers, domain, name, (service or {}).get("metadata"))
     if controller is None:
         # in a simulated cluster without a controller, the sandbox itself acts as external-dns
         simulated = access.simulation is not None and access.simulation.external_dns

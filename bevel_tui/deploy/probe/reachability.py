@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
@@ -24,16 +24,21 @@ from bevel_tui.platforms.common.pod_commands import nothing_sent
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS, Ready, check_cluster
 from bevel_tui.reachability.connection_probes import CONNECTIONS
+from bevel_tui.reachability.dns.checks import ONLY_INSIDE
+from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.updates import Key, Updater, UpdateResult
-from bevel_tui.reachability.dns.wait import PATIENCE, PROBE_LABEL, GateState, gate
-from bevel_tui.reachability.dns_records import is_ip, normalize_address, records
+from bevel_tui.reachability.dns.wait import PATIENCE, GateState, gate
+from bevel_tui.reachability.dns.zone_changes import read_changes
+from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
+from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
 from bevel_tui.reachability.probe_pod import cluster_paths, services
 from bevel_tui.reachability.probe_pod.script import Question
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.address_names import read_address
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.objects import get_spec
@@ -63,6 +68,10 @@ class LiveReach:
         self._checked: dict[str, Access] = {}
         #: cluster and domain by the owner id of their external-dns
         self._owners: dict[str, tuple[str, str]] = {}
+        #: whether a DNS step has waited for names; only a deployment starts pods without being asked
+        self._is_deploying = False
+        #: an address for each host that only pods resolve
+        self._inside_addresses: dict[str, str] = {}
 
     def _choose_resolver(self, access: Access) -> Resolver:
         if access.name not in self._resolvers:
@@ -74,19 +83,58 @@ class LiveReach:
     ) -> AsyncGenerator[GateState]:
         """Report the state of the domain until it leads to the gateway."""
         simulated = access.simulation is not None
-        async for state in gate(
+        resolver = self._choose_resolver(access)
+        is_single_look = patience == 0
+        self._is_deploying |= not is_single_look
+        pods = (
+            None
+            if is_single_look or read_address(step.domain)
+            else self._prepare_pods(access, step.hosts, addresses, in_background=True)
+        )
+        states = gate(
             step.domain,
             step.hosts,
             addresses,
-            resolver=self._choose_resolver(access),
+            resolver=replace(resolver, pods=pods),
             mode=step.mode,
             ttl=self._network.dns.ttl,
             # Simulated records appear in simulated time, so query more often.
             first=0.2 if simulated else 1.0,
             longest=1.0 if simulated else 5.0,
             patience=PATIENCE if patience is None else patience,
-        ):
-            yield state
+        )
+        try:
+            async for state in states:
+                if state.ready and not is_single_look:
+                    yield state
+                    continue
+                changes = await read_changes(resolver, self.records(step, addresses), addresses)
+                wanted = tuple(record for change in changes for record in change.wanted)
+                yield replace(state, changes=changes, records=wanted, zone_lines=zone_lines(wanted))
+        finally:
+            if pods is not None:
+                await pods.close()
+
+    def _prepare_pods(
+        self, access: Access, hosts: Iterable[str], addresses: Sequence[str], *, in_background: bool = False
+    ) -> PodNames | None:
+        """The cluster's own view of names, if this run may start pods. Simulated pods have the same name server as this machine."""
+        place, vantage = place_in(self._network, access.name), self._options.vantage
+        may_start = vantage != "here" and (vantage is not None or self._is_deploying)
+        if place is None or access.simulation is not None or not may_start:
+            return None
+
+        async def ask(names: Sequence[str]) -> Mapping[str, tuple[str, ...]] | None:
+            sight = (await self.resolve_inside(access, place.namespace, names)).sight
+            return None if sight is None else sight.names
+
+        return PodNames(
+            ask,
+            (host for host in hosts if not is_ip(host)),
+            (address for address in addresses if not is_ip(address)),
+            expects_private_zone=any(map(is_private, addresses)),
+            in_background=in_background,
+        )
 
     async def publish(
         self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
@@ -128,12 +176,8 @@ class LiveReach:
         if lookup.outcome in {"no-authority", "timeout"}:
             return None
         names = [address for address in addresses if not is_ip(address)]
-        behind = await asyncio.gather(*(resolver.lookup(name) for name in names))
-        gateway_ips = {
-            normalize_address(a)
-            for a in (*addresses, *(a for gateway_lookup in behind for a in gateway_lookup.addresses))
-            if is_ip(a)
-        }
+        behind = await resolver.find_gateway_addresses(addresses)
+        gateway_ips = {normalize_address(address) for address in (*addresses, *behind) if is_ip(address)}
         aliases = {name.rstrip(".").lower() for name in lookup.chain}
         return bool(
             gateway_ips & {*map(normalize_address, lookup.addresses)}
@@ -154,7 +198,7 @@ class LiveReach:
             except ProbeError as error:
                 failures[endpoint.id] = f"{endpoint.url} at {address}: {error.words}"
 
-        await asyncio.gather(*(ask(endpoint, address) for endpoint in endpoints for address in addresses))
+        await asyncio.gather(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
         return failures
 
     async def makes_records(self, access: Access, step: DnsStep, gateway: AddressStep) -> CheckResult:
@@ -220,13 +264,14 @@ class LiveReach:
                 tokens.update(await read_tokens(access, (endpoint,) if endpoint is not None else ()))
                 doors.update((await read_dialer(access)).routes)
 
-        async for result in check_cluster(
+        pods = self._prepare_pods(access, (endpoint.host for endpoint in step.endpoints if endpoint.exposed), addresses)
+        results = check_cluster(
             step.cluster,
             step.endpoints,
             step.domain,
             addresses=addresses,
             service_ports=ports,
-            resolver=self._choose_resolver(access),
+            resolver=replace(self._choose_resolver(access), pods=pods),
             dialer=Dialer(doors),
             trust=trust,
             tokens=tokens,
@@ -242,8 +287,15 @@ class LiveReach:
             edge=Routes(access, self._network, step, gateway).read if gateway is not None else None,
             others=self._gateways,
             ready=started if ready is not None else None,
-        ):
-            yield result
+        )
+        try:
+            async for result in results:
+                if result.code == ONLY_INSIDE:
+                    self._inside_addresses[result.target] = result.facts["addresses"].split()[0]
+                yield result
+        finally:
+            if pods is not None:
+                await pods.close()
 
     def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
         """Compare the nodes of a cluster with those of all others: whether they have the same ledger, its state, and
@@ -303,7 +355,8 @@ class LiveReach:
         dialer = await read_dialer(access)
         via = endpoint.host
         if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
-            via = next(iter((await self._choose_resolver(access).lookup(endpoint.host)).addresses), endpoint.host)
+            lookup = await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)
+            via = self._inside_addresses.get(endpoint.host) or next(iter(lookup.addresses), endpoint.host)
         target = Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets)
         pem = (await read_ca_certificates(access, (endpoint,))).get(endpoint.id)
         token = (await read_tokens(access, (endpoint,))).get(endpoint.id)

@@ -93,6 +93,13 @@ class Answer:
     detail: str = ""
     #: the extended error (RFC 8914): the server's reason
     extended: tuple[str, ...] = ()
+    #: the zone that denies the name, and its primary server
+    soa: tuple[str, str] | None = None
+
+    @property
+    def is_definite(self) -> bool:
+        """Whether the server has said what the name has, or that it has nothing."""
+        return self.outcome in ("answer", "nxdomain", "nodata")
 
     @property
     def words(self) -> str:
@@ -128,9 +135,14 @@ class Zone:
     unresolved: tuple[str, ...] = ()
 
 
+#: Who has answered. `private-zone`: resolvers with a zone of their own. `resolvers`: resolvers, because the authoritative
+#: servers cannot be reached. `pods`: the cluster's DNS, for a name that this machine does not resolve.
+Source = Literal["authorities", "hosts-file", "private-zone", "resolvers", "pods"]
+
+
 @dataclass(frozen=True, slots=True)
 class Lookup:
-    """The combined answer of a name's authoritative servers."""
+    """The combined answer of the servers that know a name."""
 
     name: str
     zone: Zone
@@ -140,8 +152,14 @@ class Lookup:
     chain: tuple[str, ...] = ()
     ttl: int | None = None
     negative_ttl: int | None = None
-    #: the addresses come from this machine's hosts file, and no server was asked
-    in_hosts_file: bool = False
+    source: Source = "authorities"
+
+    @classmethod
+    def from_source(cls, name: str, label: str, addresses: tuple[str, ...], source: Source) -> Lookup:
+        """Return an answer that comes from no name server. `label` names its origin."""
+        origin = Server(label)
+        answer = Answer(origin, name, "answer", addresses, authoritative=True)
+        return cls(name, Zone(None, (origin,)), (answer,), "answer", addresses, source=source)
 
     @property
     def words(self) -> str:
@@ -157,7 +175,7 @@ class Lookup:
 def merge_answers(name: str, zone: Zone, answers: Sequence[Answer]) -> Lookup:
     """Combine the answers of all authoritative servers. Servers without any answer are ignored if another one
     answers."""
-    spoke = [answer for answer in answers if answer.outcome in ("answer", "nxdomain", "nodata")]
+    spoke = [answer for answer in answers if answer.is_definite]
     if not spoke:
         outcome = answers[0].outcome if answers else "no-authority"
         chain = next((answer.chain for answer in answers if answer.chain), ())  # a circle, which nobody can answer

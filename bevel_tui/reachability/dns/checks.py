@@ -12,16 +12,19 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.reachability.check_kind import Verdict
 from bevel_tui.reachability.dns import explain_wrong_answers, zones
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Zone
-from bevel_tui.reachability.dns.explain_wrong_answers import Fault, Way
+from bevel_tui.reachability.dns.explain_wrong_answers import Way
+from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.zones import ZoneFacts
-from bevel_tui.reachability.dns_records import is_ip, normalize_address
+from bevel_tui.reachability.dns_records import leads_there, normalize_address
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records import address_names
+from bevel_tui.records.checks import CheckStatus
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
-#: asked only of authoritative servers, to find the wildcard that answers; no such host exists
-_PROBE = "bevel-tui-probe"
+ONLY_INSIDE = "dns-only-inside"
+ONLY_INSIDE_REMEDY = "The nodes need nothing more. To use the ledger from this machine, connect it to the clusters' network and use its resolver."
 
 
 @dataclass(slots=True)
@@ -34,20 +37,24 @@ class NameChecks:
     resolver: Resolver
     remedies: Remedies
     others: Mapping[str, str] = field(default_factory=dict)
+    #: the hosts that only pods resolve
+    only_inside: set[str] = field(default_factory=set)
     _lookups: dict[str, Lookup] = field(default_factory=dict)
     _zones: dict[str, ZoneFacts] = field(default_factory=dict)
 
     async def zone_of(self, host: str) -> Zone | None:
         """The zone of a host. None if the authoritative servers were given or the host is in the hosts file, because
         then there is no delegation to check. None also for names that contain their address: the user cannot change the
-        zone."""
+        zone. And None for a private zone, which has no delegation."""
         is_fixed = (
             self.resolver.authorities
             or self.resolver.domains
             or self.resolver.is_in_hosts_file(host)
             or address_names.read_address(self.domain) is not None
         )
-        return None if is_fixed else await self.resolver.zone(host)
+        if is_fixed or (await self._look_up(host)).source in ("private-zone", "pods"):
+            return None
+        return await self.resolver.zone(host)
 
     async def zone(self, host: str) -> Verdict:
         """Whether the host's zone is delegated, served and correctly signed."""
@@ -62,24 +69,30 @@ class NameChecks:
 
     async def resolves(self, host: str) -> Verdict:
         """Whether the authoritative servers know the host, and whether the recursive resolvers agree."""
-        lookup = await self.resolver.lookup(host)
+        lookup = await self._look_up(host)
         evidence = [f"{answer.server.label}: {answer.words}{_format_ttl(answer.ttl)}" for answer in lookup.answers]
         phases = {"resolve": max((answer.took for answer in lookup.answers), default=0.0)}
         if lookup.outcome == "no-authority":
-            lookup = await self._by_wildcard(host, lookup, evidence)
+            evidence.append(f"authority: {lookup.zone.problem}")
         if lookup.outcome == "answer" and lookup.addresses:
             self._lookups[host] = lookup  # the next edge's first attempt need not ask again
             summary = f"{host} is {lookup.words}"
             if self.resolver.is_in_hosts_file(host):
                 summary += f" ({self.resolver.hosts_file} on this machine; pods need a record in their cluster's DNS)"
+            if lookup.source == "private-zone":
+                summary += " (in a private zone)"
             verdict = Verdict("ok", summary, tuple(evidence), None, phases, addresses=lookup.addresses)
+            if lookup.source == "pods":
+                self.only_inside.add(host)
+                summary = f"{host} resolves to {lookup.words} in the cluster, but not on this machine"
+                return replace(verdict, status="warning", words=summary, remedy=ONLY_INSIDE_REMEDY, code=ONLY_INSIDE)
             late = await self._compare_resolvers(lookup, evidence)
             if late is None:
                 return replace(verdict, evidence=tuple(evidence))
             return replace(
                 verdict,
                 status="warning",
-                words=late.words,
+                words=late.cause,
                 evidence=tuple(evidence),
                 remedy=late.remedy,
                 code=late.code,
@@ -88,7 +101,7 @@ class NameChecks:
         fault = explain_wrong_answers.missing_address_fault(host, lookup, self._serials(lookup), blocker, self.remedies)
         if address_names.read_address(self.domain) is not None and host.endswith(f".{self.domain}"):
             fault = explain_wrong_answers.address_name_fault(host, lookup, str(self.domain))
-        return Verdict("failed", fault.words, tuple(evidence), fault.remedy, phases, code=fault.code)
+        return Verdict("failed", fault.cause, tuple(evidence), fault.remedy, phases, code=fault.code)
 
     def _serials(self, lookup: Lookup) -> dict[str, int]:
         facts = self._zones.get(lookup.zone.name or "")
@@ -102,12 +115,13 @@ class NameChecks:
         domain = self.domain
         if (
             lookup.outcome not in ("nxdomain", "nodata")
+            or lookup.source != "authorities"
             or lookup.chain
             or not domain
             or not host.endswith(f".{domain}")
         ):
             return None
-        if not (await self.resolver.lookup(f"{_PROBE}.{domain}")).addresses:
+        if not (await self.resolver.lookup(f"{PROBE_LABEL}.{domain}")).addresses:
             return None
         evidence.append(f"*.{domain} matches other names")
         if lookup.outcome == "nodata":
@@ -119,26 +133,9 @@ class NameChecks:
             name = name.partition(".")[2]
         return domain
 
-    async def _by_wildcard(self, host: str, lookup: Lookup, evidence: list[str]) -> Lookup:
-        """Without access to authoritative servers, resolve a random label: only the domain's wildcard can answer it."""
-        domain = self.domain or host.partition(".")[2]
-        answers = await self.resolver.wildcard(domain)
-        evidence.append(f"authority: {lookup.zone.problem}")
-        evidence += [f"{answer.server.label}: *.{domain}: {answer.words}" for answer in answers]
-        wildcard_answer = next((answer for answer in answers if answer.addresses), None)
-        if wildcard_answer is None:
-            return lookup
-        return replace(
-            lookup,
-            outcome="answer",
-            addresses=wildcard_answer.addresses,
-            chain=wildcard_answer.chain,
-            ttl=wildcard_answer.ttl,
-        )
-
-    async def _compare_resolvers(self, lookup: Lookup, evidence: list[str]) -> Fault | None:
+    async def _compare_resolvers(self, lookup: Lookup, evidence: list[str]) -> Problem | None:
         """The first difference between a recursive resolver and the authoritative servers."""
-        faults: list[Fault] = []
+        faults: list[Problem] = []
         for answer in await self.resolver.here(lookup):
             lasts = answer.ttl if answer.outcome == "answer" else answer.negative_ttl
             evidence.append(f"resolver {answer.server.label}: {answer.words}{_format_ttl(lasts)}")
@@ -162,7 +159,7 @@ class NameChecks:
 
     async def leads(self, host: str, known: Verdict) -> Verdict:
         """Whether the host leads to this gateway."""
-        lookup = self._lookups.pop(host, None) or await self.resolver.lookup(host)
+        lookup = self._lookups.pop(host, None) or await self._look_up(host)
         answered = lookup.addresses or known.addresses
         behind = await self._gateway_addresses()
         evidence: tuple[str, ...] = (f"answer: {' '.join(answered)}", f"gateway: {' '.join(self.addresses)}")
@@ -177,29 +174,41 @@ class NameChecks:
             fault = explain_wrong_answers.target_fault(replace(way, above=above), self.remedies)
         address = address_names.read_address(self.domain)
         if fault is not None and address is not None and (address,) == answered:
-            fault = explain_wrong_answers.moved_gateway_fault(way, address, self.remedies) if fault.heavy else None
-        elif fault is not None and address is not None and address not in answered and not lookup.in_hosts_file:
+            fault = (
+                explain_wrong_answers.moved_gateway_fault(way, address, self.remedies)
+                if fault.severity == "error"
+                else None
+            )
+        elif fault is not None and address is not None and address not in answered and lookup.source != "hosts-file":
             fault = explain_wrong_answers.blocked_address_fault(way, str(self.domain), self.remedies)
         if fault is None:
             return Verdict("ok", f"{host} resolves to the gateway", evidence, addresses=answered)
         if self.resolver.is_in_hosts_file(host):
             line = f"{' '.join((behind or self.addresses)[:1])} {host}"
             fault = replace(fault, remedy=f"Add {line} to {self.resolver.hosts_file} on this machine.")
-        status = "failed" if fault.heavy else "warning"
-        return Verdict(status, fault.words, evidence, fault.remedy, addresses=answered, code=fault.code)  # type: ignore[arg-type]
+        status: CheckStatus = "failed" if fault.severity == "error" else "warning"
+        return Verdict(status, fault.cause, evidence, fault.remedy, addresses=answered, code=fault.code)
 
     async def _gateway_addresses(self) -> tuple[str, ...]:
-        """The addresses of the gateway's host names."""
-        names = [name for name in self.addresses if not is_ip(name)]
-        lookups = await asyncio.gather(*(self.resolver.lookup(name) for name in names))
-        return tuple(address for lookup in lookups for address in lookup.addresses)
+        return await self.resolver.find_gateway_addresses(self.addresses)
+
+    async def _look_up(self, host: str) -> Lookup:
+        """The answer that counts for a host. Without the gateway's addresses, any address is accepted."""
+        behind = await self._gateway_addresses()
+
+        def is_right(lookup: Lookup) -> bool:
+            if not self.addresses or not lookup.addresses:
+                return bool(lookup.addresses)
+            return leads_there(lookup.addresses, lookup.chain, self.addresses, behind)
+
+        return await self.resolver.lookup(host, accept=is_right, is_in_use=True)
 
     async def _parent_wildcard_addresses(self) -> tuple[str, ...]:
         """The addresses of a random label beside the domain, which come from a wildcard in a parent domain."""
         parent = (self.domain or "").partition(".")[2]
         if "." not in parent:
             return ()
-        return (await self.resolver.lookup(f"{_PROBE}.{parent}")).addresses
+        return (await self.resolver.lookup(f"{PROBE_LABEL}.{parent}")).addresses
 
     async def literal(self, endpoint: Endpoint) -> Verdict:
         """Whether an address in the ledger is still the gateway's."""

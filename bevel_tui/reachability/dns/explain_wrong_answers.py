@@ -12,23 +12,31 @@ from dataclasses import dataclass
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup
 from bevel_tui.reachability.dns_records import is_ip, leads_there, normalize_address
+from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records import address_names
+from bevel_tui.records.problem import Problem
+
+#: https://www.cloudflare.com/ips/
+_CLOUDFLARE = tuple(
+    ipaddress.ip_network(text)
+    for text in (
+        *("103.21.244.0/22", "103.22.200.0/22", "103.31.4.0/22", "104.16.0.0/13", "104.24.0.0/14", "108.162.192.0/18"),
+        *("131.0.72.0/22", "141.101.64.0/18", "162.158.0.0/15", "172.64.0.0/13", "173.245.48.0/20", "188.114.96.0/20"),
+        *("190.93.240.0/20", "197.234.240.0/22", "198.41.128.0/17", "2606:4700::/32", "2a06:98c0::/29"),
+    )
+)
+PROXY_ADVICE = "these addresses belong to Cloudflare's proxy, which does not forward the ledger's connections: set the records to \"DNS only\""
 
 
-@dataclass(frozen=True, slots=True)
-class Fault:
-    """A DNS fault: `words` is a sentence, `remedy` the solution. `heavy` faults fail the check, others are warnings."""
-
-    code: str
-    words: str
-    remedy: str
-    heavy: bool = True
+def is_proxied(addresses: Collection[str]) -> bool:
+    """Whether an answer has the addresses of Cloudflare's proxy in place of the record's own."""
+    return any(ipaddress.ip_address(address) in network for address in addresses for network in _CLOUDFLARE)
 
 
 def missing_address_fault(
     host: str, lookup: Lookup, serials: Mapping[str, int], blocker: str | None, remedies: Remedies
-) -> Fault:
+) -> Problem:
     """The reason why the authoritative servers have no address for `host`.
 
     `serials` are the zone's versions by server. `blocker` is an existing name that prevents the domain's wildcard
@@ -40,61 +48,61 @@ def missing_address_fault(
             newest = max(serials.values())
             behind = [label for label, serial in serials.items() if serial < newest]
             summary = f"{host}: {', '.join(behind)} still has an older version of the zone (serial below {newest})"
-            return Fault("dns-secondary-behind", summary, remedies.disagree())
+            return Problem(summary, remedies.disagree(), code="dns-secondary-behind")
         summary = f"{host}: the authoritative servers return different answers, although they have the same version of the zone"
         remedy = "Fix the zone's servers: two of them return different answers (because of views, or two primaries)."
-        return Fault(
-            "dns-servers-disagree", summary if serials else unresolved, remedy if serials else remedies.disagree()
+        return Problem(
+            summary if serials else unresolved, remedy if serials else remedies.disagree(), code="dns-servers-disagree"
         )
     cut = next(
         (a for a in lookup.answers if a.transport == "tcp" and a.outcome in ("timeout", "refused", "invalid")), None
     )
     if cut is not None and cut.detail.startswith("the answer was truncated"):
         summary = f"{host}: the answer from {cut.server.label} is too large for UDP, and the query over TCP failed"
-        return Fault(
-            "dns-tcp-blocked",
+        return Problem(
             summary,
             f"Open TCP port 53 to {cut.server.label}: DNS needs both UDP and TCP (RFC 7766).",
+            code="dns-tcp-blocked",
         )
     if lookup.chain and lookup.outcome in ("servfail", "invalid"):
-        return Fault(
-            "dns-alias-loop", f"{host}: its aliases form a loop or a chain that is too long", remedies.create(host)
+        return Problem(
+            f"{host}: its aliases form a loop or a chain that is too long", remedies.create(host), code="dns-alias-loop"
         )
     if lookup.chain and lookup.outcome in ("nxdomain", "nodata", "answer"):
         summary = f"{host} is an alias of {lookup.chain[-1]}, which has no address"
-        return Fault("dns-alias-dangling", summary, remedies.create(host))
+        return Problem(summary, remedies.create(host), code="dns-alias-dangling")
     match lookup.outcome:
         case "no-authority":
-            return Fault(lookup.zone.code or "dns-unreachable", unresolved, remedies.no_authority())
+            return Problem(unresolved, remedies.no_authority(), code=lookup.zone.code or "dns-unreachable")
         case "timeout":
-            return Fault("dns-unreachable", unresolved, remedies.no_authority())
+            return Problem(unresolved, remedies.no_authority(), code="dns-unreachable")
         case "refused" | "referral":
-            return Fault(
-                "dns-lame-delegation",
+            return Problem(
                 unresolved,
                 "Load the zone on its servers, or correct its NS records in the parent zone.",
+                code="dns-lame-delegation",
             )
         case "servfail" | "invalid":
-            return Fault(
-                "dns-servfail",
+            return Problem(
                 unresolved,
                 "Read the name server's log. The server hosts the zone, but fails to answer queries.",
+                code="dns-servfail",
             )
         case _:
             pass
     if blocker is not None:
         summary = f"{host} does not resolve, although the wildcard exists: {blocker} exists and hides the wildcard"
-        return Fault(
-            "dns-wildcard-blocked",
+        return Problem(
             summary,
             f"Remove the records for {blocker}, or add a record for {host}. {remedies.create(host)}",
+            code="dns-wildcard-blocked",
         )
     zone = lookup.zone.name
     if zone is not None and "." not in zone:
         summary = f"{host} does not resolve: the servers for .{zone} do not delegate its domain"
         remedy = "Register and delegate the domain, or correct clusters[].domain in the preset."
-        return Fault("dns-not-delegated", summary, remedy)
-    return Fault("dns-no-record", unresolved, remedies.create(host))
+        return Problem(summary, remedy, code="dns-not-delegated")
+    return Problem(unresolved, remedies.create(host), code="dns-no-record")
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +124,7 @@ class Way:
     above: tuple[str, ...] = ()
 
 
-def target_fault(way: Way, remedies: Remedies) -> Fault | None:
+def target_fault(way: Way, remedies: Remedies) -> Problem | None:
     """The reason why a name does not lead to its gateway, or a weakness of its records. None if there is no problem."""
     answered = {normalize_address(address) for address in way.answered}
     right = {normalize_address(address) for address in (*way.expected, *way.behind) if is_ip(address)}
@@ -130,59 +138,66 @@ def target_fault(way: Way, remedies: Remedies) -> Fault | None:
         fix += f" Resolvers may return the old answer for another {way.ttl} s."
     if gateway_names and not way.behind:
         summary = f"the gateway's own name {gateway_names[0]} has no address, so no name can resolve to the gateway"
-        return Fault("dns-gateway-name", summary, remedies.address())
+        return Problem(summary, remedies.address(), code="dns-gateway-name")
     wrong = answered - right
+    if is_proxied(wrong):
+        return Problem(wrong_target, f"{PROXY_ADVICE[0].upper()}{PROXY_ADVICE[1:]}.", code="dns-wrong-address")
     if wrong != answered:
         extra = " ".join(sorted(wrong))
         if all(":" in address for address in wrong):
             summary = f"{way.host} has the IPv6 address {extra}, which does not belong to the gateway; many clients try IPv6 first"
-            return Fault("dns-stray-ipv6", summary, f"Remove the AAAA record {extra} for {way.host}.")
+            return Problem(summary, f"Remove the AAAA record {extra} for {way.host}.", code="dns-stray-ipv6")
         summary = (
             f"{way.host} also resolves to {extra}, which is not the gateway ({gateway}); clients may use either address"
         )
-        return Fault("dns-extra-address", summary, f"Remove the address {extra} from the records for {way.host}.")
+        return Problem(
+            summary, f"Remove the address {extra} from the records for {way.host}.", code="dns-extra-address"
+        )
     clusters_by_address = {normalize_address(address): name for address, name in (way.others or {}).items()}
     cluster = next((clusters_by_address[address] for address in sorted(wrong) if address in clusters_by_address), None)
     if cluster is not None:
         summary = f"{way.host} resolves to {' '.join(way.answered)}, the gateway in cluster {cluster}"
-        return Fault("dns-other-cluster", summary, fix)
+        return Problem(summary, fix, code="dns-other-cluster")
     if way.above and {normalize_address(address) for address in way.above} == answered:
         summary = f"{wrong_target}: the domain has no record of its own, so a parent domain's wildcard matches instead"
-        return Fault("dns-wildcard-elsewhere", summary, remedies.create(way.host))
+        return Problem(summary, remedies.create(way.host), code="dns-wildcard-elsewhere")
     if way.chain and gateway_names:
         summary = f"{way.host} is an alias of {way.chain[-1]}, but the gateway is at {gateway}"
-        return Fault("dns-alias-elsewhere", summary, fix)
+        return Problem(summary, fix, code="dns-alias-elsewhere")
     if _has_private_address(wrong) and right and not _has_private_address(right):
         summary = f"{wrong_target}: the record has an address that is reachable only from its private network"
-        return Fault("dns-internal-address", summary, fix)
-    return Fault("dns-wrong-address", wrong_target, fix)
+        return Problem(summary, fix, code="dns-internal-address")
+    return Problem(wrong_target, fix, code="dns-wrong-address")
 
 
-def address_name_fault(host: str, lookup: Lookup, domain: str) -> Fault:
+def address_name_fault(host: str, lookup: Lookup, domain: str) -> Problem:
     """The fault of a name that contains its address and does not resolve. No record can be missing."""
-    return Fault(
-        "dns-address-name", f"{host} does not resolve: {lookup.words}", address_names.advise_resolution(domain)
+    return Problem(
+        f"{host} does not resolve: {lookup.words}", address_names.advise_resolution(domain), code="dns-address-name"
     )
 
 
-def blocked_address_fault(way: Way, domain: str, remedies: Remedies) -> Fault:
+def blocked_address_fault(way: Way, domain: str, remedies: Remedies) -> Problem:
     """The fault of a name whose authoritative servers answer with another address than the name contains."""
     summary = f"{way.host} resolves to {' '.join(way.answered)} instead of the address in its name"
-    return Fault("dns-address-blocked", summary, address_names.advise_blocked_address(domain, remedies.service))
+    return Problem(summary, address_names.advise_blocked_address(domain, remedies.service), code="dns-address-blocked")
 
 
-def moved_gateway_fault(way: Way, address: str, remedies: Remedies) -> Fault:
+def moved_gateway_fault(way: Way, address: str, remedies: Remedies) -> Problem:
     """The fault of a name that contains an address which the gateway no longer has."""
     summary = f"{way.host} contains {address}, but the gateway's address is now {' '.join(way.expected)}"
-    return Fault("dns-gateway-moved", summary, address_names.advise_address(address, remedies.service))
+    return Problem(summary, address_names.advise_address(address, remedies.service), code="dns-gateway-moved")
 
 
 def _missing_gateway_address(
     way: Way, answered: Collection[str], right: Collection[str], named: Sequence[str], remedies: Remedies
-) -> Fault | None:
+) -> Problem | None:
     if named:
         return None  # an alias, or what its provider made of one: addresses change as the load balancer likes
-    absent = sorted(set(right) - set(answered))
+    published = {normalize_address(address) for address in choose_addresses(way.expected)}
+    if published.isdisjoint(answered):  # a private zone names the private addresses
+        published = set(filter(is_private, right))
+    absent = sorted(published - set(answered))
     if not absent:
         return None
     families = {":" in address for address in answered}
@@ -190,11 +205,11 @@ def _missing_gateway_address(
     fix = f"Add the missing records: {remedies.records(way.host, absent)}"
     if all((":" in address) not in families for address in absent):
         family = "IPv6" if ":" in absent[0] else "IPv4"
-        return Fault("dns-family-missing", f"{summary}: no {family} client can connect", fix, heavy=False)
-    return Fault("dns-address-missing", summary, fix, heavy=False)
+        return Problem(f"{summary}: no {family} client can connect", fix, code="dns-family-missing", severity="warning")
+    return Problem(summary, fix, code="dns-address-missing", severity="warning")
 
 
-def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -> Fault | None:
+def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -> Problem | None:
     """The difference between a recursive resolver and the authoritative servers. None if they agree.
 
     `unchecked`: the resolver fails, but answers a request without validation.
@@ -206,39 +221,39 @@ def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -
     if answered and answered <= expected_addresses:
         return None
     resolver = f"resolver {answer.server.label}"
-    if answer.outcome not in ("answer", "nxdomain", "nodata"):
+    if not answer.is_definite:
         return _failing_resolver(answer, lookup, resolver, unchecked)
     if answer.authoritative:
         summary = f"{resolver} has its own zone and returns {answer.words}; the public servers return {lookup.words}"
-        return Fault("dns-split-horizon", summary, _HORIZON, heavy=False)
+        return Problem(summary, _HORIZON, code="dns-split-horizon", severity="warning")
     if answer.outcome == "answer":
         if _has_private_address(answered) != _has_private_address(expected_addresses):
             summary = f"{resolver} returns {answer.words}; the public servers return {lookup.words}"
-            return Fault("dns-split-horizon", summary, _HORIZON, heavy=False)
+            return Problem(summary, _HORIZON, code="dns-split-horizon", severity="warning")
         ends = f", for another {answer.ttl} s" if answer.ttl is not None else ""
         summary = (
             f"{lookup.name} resolves to {lookup.words}, but {resolver} still has the old answer, {answer.words}{ends}"
         )
-        return Fault("dns-resolver-stale", summary, _waiting_remedy(answer.ttl), heavy=False)
+        return Problem(summary, _waiting_remedy(answer.ttl), code="dns-resolver-stale", severity="warning")
     if answer.negative_ttl is None and _has_private_address(expected_addresses) and answer.outcome == "nodata":
         summary = f"{resolver} filters out the private address of {lookup.name} (DNS rebinding protection)"
         remedy = "Exclude the domain from the resolver's rebinding protection (rebind-domain-ok, private-domain)."
-        return Fault("dns-rebind-protection", summary, remedy, heavy=False)
+        return Problem(summary, remedy, code="dns-rebind-protection", severity="warning")
     ends = f"; the answer expires in {answer.negative_ttl} s" if answer.negative_ttl is not None else ""
     summary = f"{lookup.name} resolves to {lookup.words}, but {resolver} still has a cached answer that the name does not exist{ends}"
-    return Fault("dns-negative-cache", summary, _waiting_remedy(answer.negative_ttl), heavy=False)
+    return Problem(summary, _waiting_remedy(answer.negative_ttl), code="dns-negative-cache", severity="warning")
 
 
-def _failing_resolver(answer: Answer, lookup: Lookup, who: str, unchecked: bool) -> Fault:
+def _failing_resolver(answer: Answer, lookup: Lookup, who: str, unchecked: bool) -> Problem:
     extended_errors = "; ".join(answer.extended)
     explanation = f" ({extended_errors})" if extended_errors else ""
     if unchecked or any("dnssec" in text or "signature" in text for text in answer.extended):
         summary = f"{who} rejects {lookup.name}: the zone's signatures fail DNSSEC validation{explanation}"
         remedy = "Re-sign the zone, or remove its DS record at the registrar until the signatures are correct."
-        return Fault("dns-dnssec-bogus", summary, remedy, heavy=False)
+        return Problem(summary, remedy, code="dns-dnssec-bogus", severity="warning")
     summary = f"{who} cannot resolve {lookup.name}: {answer.words}{explanation}"
     remedy = f"Ask the operator of {answer.server.label} whether the resolver can reach the zone's servers, or use another resolver."
-    return Fault("dns-resolver-fails", summary, remedy, heavy=False)
+    return Problem(summary, remedy, code="dns-resolver-fails", severity="warning")
 
 
 _HORIZON = (
@@ -253,25 +268,4 @@ def _waiting_remedy(seconds: int | None) -> str:
 
 
 def _has_private_address(addresses: Collection[str]) -> bool:
-    return bool(addresses) and all(_is_internal(ipaddress.ip_address(address)) for address in addresses)
-
-
-#: private ranges: RFC 1918, 4193, 6598 and link-local; documentation ranges are not included
-_INTERNAL = tuple(
-    ipaddress.ip_network(text)
-    for text in (
-        "10.0.0.0/8",
-        "172.16.0.0/12",
-        "192.168.0.0/16",
-        "100.64.0.0/10",
-        "169.254.0.0/16",
-        "127.0.0.0/8",
-        "fc00::/7",
-        "fe80::/10",
-        "::1/128",
-    )
-)
-
-
-def _is_internal(address: ipaddress.IPv4Address | ipaddress.IPv6Address) -> bool:
-    return any(address in network for network in _INTERNAL if network.version == address.version)
+    return bool(addresses) and all(map(is_private, addresses))

@@ -119,6 +119,13 @@ class Controller:
         """Its owner id in the registry. ``default`` is external-dns' own default."""
         return next(iter(self.option("txt-owner-id")), "default")
 
+    @property
+    def writes_private_zones(self) -> bool | None:
+        """Whether it is limited to private zones (True) or to public ones (False). None: it writes both."""
+        kinds = (*self.option("aws-zone-type"), *self.option("google-zone-visibility"), *self.option("provider"))
+        by_kind = {"private": True, "azure-private-dns": True, "public": False, "azure": False, "azure-dns": False}
+        return next((by_kind[kind] for kind in kinds if kind in by_kind), None)
+
     def looks_after(self, domain: str) -> bool:
         """Whether its domain filters, if any, include the domain (endpoint/domain_filter.go)."""
         pattern, excluded = (
@@ -246,6 +253,7 @@ class Facts:
     - `others`: owner ids of other clusters' controllers -> cluster.
     - `error`: the current error in the controller's log; empty if the record is correct.
     - `answered`: the authoritative servers could be asked. `missing_secret`: a Secret of the controller that does not exist.
+    - `is_private`: whether the records belong into a private zone.
     """
 
     domain: str
@@ -261,16 +269,30 @@ class Facts:
     answered: bool = True
     missing_secret: str = ""
     context: str = "CONTEXT"
+    is_private: bool | None = None
 
 
-def choose_controller(found: Sequence[Controller], domain: str) -> Controller | None:
-    """The controller for a domain. If none includes the domain, the first one, to explain the reason."""
-    fit = [
-        controller
-        for controller in found
-        if controller.looks_after(domain) and "service" in controller.option("source")
-    ]
-    return next(iter([controller for controller in fit if controller.ready] or fit or found), None)
+def choose_controller(
+    controllers: Sequence[Controller],
+    domain: str,
+    service: str | None = None,
+    metadata: Object | None = None,
+    *,
+    is_private: bool | None = None,
+) -> Controller | None:
+    """The controller that is responsible for a domain on a Service. If none is, the nearest one, to explain the reason.
+
+    `service` and `metadata` are as in `Controller.overlooks`. `is_private`: the kind of the domain's zone, if it is known.
+    """
+
+    def rank(controller: Controller) -> tuple[bool, ...]:
+        sees_service = (
+            controller.overlooks(service, metadata) is None if service else "service" in controller.option("source")
+        )
+        fits_zone = is_private is None or controller.writes_private_zones in (None, is_private)
+        return controller.looks_after(domain), sees_service, fits_zone, not controller.flag("dry-run"), controller.ready
+
+    return max(controllers, key=rank, default=None)
 
 
 def reason_to_keep(one: Controller, domain: str) -> str | None:
@@ -290,7 +312,9 @@ def reason_to_keep(one: Controller, domain: str) -> str | None:
 
 def judge(facts: Facts) -> Verdict:
     """The first reason why the record will not be created, or None."""
-    controller = choose_controller(facts.controllers, facts.domain)
+    controller = choose_controller(
+        facts.controllers, facts.domain, facts.service, facts.metadata, is_private=facts.is_private
+    )
     if controller is None:
         remedy = "Install external-dns (set dns.external_dns in the preset), or set the cluster's dns field to manual."
         return _failed_verdict("external-dns-absent", "external-dns is not running in the cluster", (), remedy)
@@ -307,7 +331,7 @@ def judge(facts: Facts) -> Verdict:
     overlooked = controller.overlooks(facts.service, facts.metadata)
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
-        return _failed_verdict("external-dns-source", summary, evidence, f"Change the arguments of Deployment {name}.")
+        return _failed_verdict("external-dns-source", summary, evidence, _advise_source(controller, name))
     if not controller.looks_after(facts.domain):
         return _failed_verdict("external-dns-domain-filter", f"external-dns {name} does not manage {facts.domain}", evidence,
                    f"Add --domain-filter={facts.domain} to Deployment {name}.")  # fmt: skip
@@ -338,6 +362,12 @@ def judge(facts: Facts) -> Verdict:
     if facts.error:
         return _judge_error(facts, controller, name, evidence)
     return _judge_owner(facts, controller, name, evidence)
+
+
+def _advise_source(controller: Controller, name: str) -> str:
+    if controller.option("annotation-filter"):
+        return f"Add the selected annotation to the gateway's Service (clusters[].gateway_annotations), or change the arguments of Deployment {name}."
+    return f"Change the arguments of Deployment {name}."
 
 
 def _judge_missing_pod(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> Verdict:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Literal
 
@@ -15,6 +16,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 
 if TYPE_CHECKING:
     import dns.message
+    import dns.rrset
 
 #: EDNS payload size that passes every network without fragmentation (DNS flag day 2020)
 _PAYLOAD = 1232
@@ -52,14 +54,51 @@ class Wire:
     dialer: Dialer
     timeout: float = 2.0
 
-    async def ask(self, server: Server, name: str, *, recursion: bool = False) -> Answer:
+    async def ask(self, server: Server, name: str, *, recursion: bool = False, unchecked: bool = False) -> Answer:
         """Ask `server` for A and AAAA records of `name`, and combine the answers."""
         started = time.perf_counter()
         four, six = await asyncio.gather(
-            self.query(server, name, "A", recursion=recursion), self.query(server, name, "AAAA", recursion=recursion)
+            *(self.query(server, name, kind, recursion=recursion, unchecked=unchecked) for kind in ("A", "AAAA"))
         )
         answers = (_read_answer(server, name, four), _read_answer(server, name, six))
         return replace(_combine_answers(*answers), took=time.perf_counter() - started)
+
+    async def read_set(
+        self, server: Server, name: str, kind: str, *, recursion: bool = False
+    ) -> list[tuple[str, str, int]] | None:
+        """The (type, value, TTL) of the records at exactly this name, without those of an alias's target. None: no answer."""
+        import dns.rcode
+        import dns.rdatatype
+
+        message = (await self.query(server, name, kind, recursion=recursion, unchecked=recursion)).message
+        if message is None or message.rcode() not in (dns.rcode.NOERROR, dns.rcode.NXDOMAIN):
+            return None
+        return [
+            (kind, _name_text(item), rrset.ttl)
+            for rrset in message.answer
+            if _name_text(rrset.name) == name and rrset.rdtype == dns.rdatatype.from_text(kind)
+            for item in sorted(rrset)
+        ]
+
+    async def find_zone(self, resolver: Server, name: str) -> str | None:
+        """The zone of a name according to a recursive resolver. None if it does not tell, as for an alias."""
+        import dns.rdatatype
+
+        message = (await self.query(resolver, name, "SOA", recursion=True, unchecked=True)).message
+        if message is None or any(rrset.rdtype == dns.rdatatype.CNAME for rrset in message.answer):
+            return None
+        soa = _find_soa((*message.answer, *message.authority))
+        return soa[0] if soa else None
+
+    async def has_signed_gaps(self, server: Server, name: str) -> bool:
+        """Whether a zone proves that a name is missing with a signed range of names, which resolvers may cache whole (RFC 8198)."""
+        import dns.rcode
+        import dns.rdatatype
+
+        message = (await self.query(server, name, "A", signatures=True)).message
+        if message is None or message.rcode() != dns.rcode.NXDOMAIN:
+            return False
+        return any(rrset.rdtype in (dns.rdatatype.NSEC, dns.rdatatype.NSEC3) for rrset in message.authority)
 
     async def authority(self, server: Server, name: str) -> Authority:
         """Ask `server` for the authority of a name, without recursion, so that nothing is cached."""
@@ -172,6 +211,13 @@ def _name_text(name: object) -> str:
     return str(name).rstrip(".").lower()
 
 
+def _find_soa(record_sets: Iterable[dns.rrset.RRset]) -> tuple[str, str] | None:
+    import dns.rdatatype
+
+    soa = next((rrset for rrset in record_sets if rrset.rdtype == dns.rdatatype.SOA), None)
+    return None if soa is None else (_name_text(soa.name), _name_text(soa[0].mname))
+
+
 def _cut_short(transport: str, words: str) -> str:
     return f"the answer was truncated, and TCP {words}" if transport == "tcp" else ""
 
@@ -220,8 +266,8 @@ def _read_answer(server: Server, name: str, reply: Reply) -> Answer:
     if chained.answer is not None:
         addresses = tuple(sorted(str(item) for item in chained.answer))
         return replace(base, addresses=addresses, chain=chain, ttl=chained.minimum_ttl)
-    soa = any(rrset.rdtype == dns.rdatatype.SOA for rrset in message.authority)
-    negative = chained.minimum_ttl if soa else None
+    base = replace(base, soa=_find_soa(message.authority))
+    negative = chained.minimum_ttl if base.soa else None
     if rcode == dns.rcode.NXDOMAIN:
         return replace(base, outcome="nxdomain", chain=chain, negative_ttl=negative)
     if chain:

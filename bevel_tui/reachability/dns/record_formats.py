@@ -1,157 +1,225 @@
-"""The DNS records of a domain in several formats: a table, a zone file, and commands of DNS providers.
+"""One list of changes (`zone_changes`) in several formats: a table, a zone file, and the input of DNS providers' programs. Pure.
 
-Pure. The DNS gate, `bevel-tui dns` and the screens use it through `api.dns_recipe`. Unknown values (a resource group,
-the id of a hosted zone) become shell variables, so that a pasted command fails instead of changing something else.
+A format changes only the listed names. Unknown values, such as a resource group, become shell variables, so that a pasted
+command fails instead of changing something else.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from typing import Literal, get_args
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Literal, get_args
 
-from bevel_tui.reachability.dns_records import zone_lines
-from bevel_tui.records.events import DnsRecord
+from bevel_tui.reachability.dns import terraform
+from bevel_tui.reachability.dns.record_sets import RecordSet, list_record_sets, list_zones
+from bevel_tui.reachability.dns.zone_changes import NameContent, is_done, list_changes
+from bevel_tui.reachability.dns_records import zone_line
+from bevel_tui.records.dns import DomainState
+from bevel_tui.records.events import DnsChange, DnsRecord, DnsWaiting
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.shell import kubectl, quoted
 
-Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate"]
+Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform"]
 FORMS: tuple[Form, ...] = get_args(Form)
+#: the formats whose program takes the zone as an argument
+SINGLE_ZONE_FORMS: tuple[Form, ...] = ("zone", "route53", "gcp")
 
 
-@dataclass(frozen=True, slots=True)
-class Recipe:
-    """The records of one domain. `zone` is None if it is not known yet.
-
-    `service` (``namespace/name``) and `context` are the gateway's, for the annotation. `server` is the primary server
-    for dynamic updates (``host`` or ``host:port``).
-    """
-
-    domain: str
-    records: tuple[DnsRecord, ...]
-    zone: str | None = None
-    service: str | None = None
-    context: str | None = None
-    server: str | None = None
-
-    @property
-    def origin(self) -> str:
-        """The zone. If it is not known, the parent of the domain, which is the usual case."""
-        if self.zone is not None:
-            return self.zone
-        parent = self.domain.partition(".")[2]
-        return parent if "." in parent else self.domain
-
-    @property
-    def usable(self) -> tuple[DnsRecord, ...]:
-        """The records without a CNAME at the zone's own name, which DNS forbids (RFC 1034, 3.6.2)."""
-        return tuple(r for r in self.records if not (r.type == "CNAME" and r.name == self.origin))
-
-    def relative(self, name: str) -> str:
-        """A record's name relative to the zone; ``@`` for the zone itself."""
-        return "@" if name == self.origin else name.removesuffix(f".{self.origin}")
+def render_domain(domain: DomainState | DnsWaiting, form: Form) -> str:
+    """Return the changes of one domain without a final newline. A format for one zone gets the zone of the domain itself."""
+    changes = get_changes(domain)
+    if form == "external-dns":
+        annotations = domain.annotations if isinstance(domain, DomainState) else None
+        return render_annotation(changes, domain.context, domain.service, annotations)
+    if form in SINGLE_ZONE_FORMS:
+        changes = [change for change in changes if change.zone == changes[0].zone]
+    return render_changes(changes, form, domain.dns_provider if isinstance(domain, DomainState) else None)
 
 
-def render(recipe: Recipe, form: Form) -> str:
-    """The records in one format, without a final newline. Empty while the domain has no address."""
-    return _FORMS[form](recipe)
+def get_changes(domain: DomainState | DnsWaiting) -> Sequence[DnsChange]:
+    """Return a domain's changes. The events of earlier versions have only records, and at most one zone."""
+    inside = (record.name for record in domain.records if f".{record.name}".endswith(f".{domain.zone}"))
+    return domain.changes or list_changes(domain.records, dict.fromkeys(inside, NameContent(domain.zone)))
 
 
-def _group_records(records: Sequence[DnsRecord]) -> list[tuple[str, str, int, list[str]]]:
-    """Record sets (name, type, ttl, values), in the order of the records."""
-    sets: dict[tuple[str, str], tuple[int, list[str]]] = {}
-    for record in records:
-        sets.setdefault((record.name, record.type), (record.ttl, []))[1].append(record.value)
-    return [(name, kind, ttl, values) for (name, kind), (ttl, values) in sets.items()]
+def render_changes(changes: Sequence[DnsChange], form: Form, provider: str | None = None) -> str:
+    """Return changes in any format but ``external-dns``, without a final newline. `provider` is the one for Terraform."""
+    if form not in ("table", "zone"):
+        changes = _without_unknown_domains(changes)
+    lines = terraform.render(changes, provider) if form == "terraform" else _RENDERERS[form](changes)
+    return "\n".join(lines) if changes else ""
 
 
-def _render_table(recipe: Recipe) -> str:
-    rows = [("NAME", "TYPE", "TTL", "VALUE"), *((r.name, r.type, str(r.ttl), r.value) for r in recipe.records)]
+def _without_unknown_domains(changes: Sequence[DnsChange]) -> list[DnsChange]:
+    """The domain's own name is optional, and may belong to a web site. No command changes it without having seen it."""
+    names = {change.name for change in changes}
+    return [change for change in changes if change.present is not None or f"*.{change.name}" not in names]
+
+
+def describe_replacement(change: DnsChange) -> str:
+    """Return a sentence about the records that a change removes. Empty if it only adds."""
+    if not change.present or is_done(change):
+        return ""
+    return f"This replaces {', '.join(f'{record.type} {record.value}' for record in change.present)} at {change.name}."
+
+
+def _render_table(changes: Sequence[DnsChange]) -> Iterator[str]:
+    records = (record for change in changes for record in change.wanted)
+    rows = [("NAME", "TYPE", "TTL", "VALUE"), *((r.name, r.type, str(r.ttl), r.value) for r in records)]
     widths = [max(len(row[column]) for row in rows) for column in range(3)]
-    return "\n".join(
-        "  ".join([*(cell.ljust(width) for cell, width in zip(row, widths, strict=False)), row[3]]) for row in rows
-    )
+    for row in rows:
+        yield "  ".join([*(cell.ljust(width) for cell, width in zip(row, widths, strict=False)), row[3]])
 
 
-def _render_zone(recipe: Recipe) -> str:
-    return "\n".join(zone_lines(recipe.records))
+def _render_zone(changes: Sequence[DnsChange]) -> Iterator[str]:
+    for change in changes:
+        if not is_done(change):
+            yield from (f"; remove: {zone_line(record)}" for record in change.present or ())
+        yield from map(zone_line, change.wanted)
 
 
-def _render_route53(recipe: Recipe) -> str:
-    changes = [
-        {
-            "Action": "UPSERT",
+def _render_route53(changes: Sequence[DnsChange]) -> Iterator[str]:
+    """Route 53 refuses an empty batch, so records that are correct are written again."""
+
+    def describe(each: RecordSet) -> dict[str, object]:
+        values = [{"Value": value} for value in each.values or each.present]
+        return {
+            "Action": "UPSERT" if each.values else "DELETE",
             "ResourceRecordSet": {
-                "Name": f"{name}.",
-                "Type": kind,
-                "TTL": ttl,
-                "ResourceRecords": [{"Value": f"{v}." if kind == "CNAME" else v} for v in values],
+                "Name": f"{each.name}.",
+                "Type": each.type,
+                "TTL": each.ttl,
+                "ResourceRecords": values,
             },
         }
-        for name, kind, ttl, values in _group_records(recipe.usable)
-    ]
-    return json.dumps({"Comment": f"{recipe.domain} resolves to its gateway", "Changes": changes}, indent=2)
+
+    comment = f"Names of a ledger in {changes[0].zone}"[:256]
+    yield json.dumps({"Comment": comment, "Changes": list(map(describe, list_record_sets(changes)))}, indent=2)
 
 
-def _render_azure(recipe: Recipe) -> str:
-    zone_options = f'--resource-group "$RESOURCE_GROUP" --zone-name {recipe.origin}'
-    lines = []
-    for name, kind, ttl, values in _group_records(recipe.usable):
-        base, label = f"az network dns record-set {kind.lower()}", quoted(recipe.relative(name))
-        lines.append(f"{base} create {zone_options} --name {label} --ttl {ttl}")
-        for value in values:
-            if kind == "CNAME":
-                lines.append(f"{base} set-record {zone_options} --record-set-name {label} --cname {value}")
-            else:
-                option = "--ipv4-address" if kind == "A" else "--ipv6-address"
-                lines.append(f"{base} add-record {zone_options} --record-set-name {label} {option} {value}")
-    return "\n".join(lines)
+def _render_commands(write: Callable[[RecordSet], Iterator[str]]) -> Callable[[Sequence[DnsChange]], Iterator[str]]:
+    def render(changes: Sequence[DnsChange]) -> Iterator[str]:
+        for each in list_record_sets(changes):
+            yield from [f"# {each.name} {each.type} is correct"] if each.is_done else write(each)
+
+    return render
 
 
-def _render_gcp(recipe: Recipe) -> str:
-    return "\n".join(
-        f'gcloud dns record-sets create {quoted(f"{name}.")} --zone="$MANAGED_ZONE" --type={kind} --ttl={ttl} '
-        f"--rrdatas={','.join(f'{v}.' if kind == 'CNAME' else v for v in values)}"
-        for name, kind, ttl, values in _group_records(recipe.usable)
-    )
+def _write_azure(each: RecordSet) -> Iterator[str]:
+    start = f"az network {'private-dns' if each.is_private else 'dns'} record-set {each.type.lower()}"
+    place = f'--resource-group "$RESOURCE_GROUP" --zone-name {each.zone}'
+    name = quoted(each.relative_name)
+    if not each.values:
+        yield f"{start} delete {place} --name {name} --yes"
+        return
+    if not each.present:
+        yield f"{start} create {place} --name {name} --ttl {each.ttl}"
+    if each.type == "CNAME":
+        yield f"{start} set-record {place} --record-set-name {name} --cname {each.values[0].rstrip('.')}"
+        return
+    option = "--ipv4-address" if each.type == "A" else "--ipv6-address"
+    for verb, values in (("add-record", each.added), ("remove-record", each.removed)):
+        yield from (f"{start} {verb} {place} --record-set-name {name} {option} {value}" for value in values)
 
 
-def _render_digitalocean(recipe: Recipe) -> str:
-    return "\n".join(
-        f"doctl compute domain records create {recipe.origin} --record-type {r.type} "
-        f"--record-name {quoted(recipe.relative(r.name))} "
-        f"--record-data {r.value}{'.' if r.type == 'CNAME' else ''} --record-ttl {r.ttl}"
-        for r in recipe.usable
-    )
+def _write_gcp(each: RecordSet) -> Iterator[str]:
+    arguments = f'{quoted(f"{each.name}.")} --zone="$MANAGED_ZONE" --type={each.type}'
+    if each.values:
+        verb = "update" if each.present else "create"
+        yield f"gcloud dns record-sets {verb} {arguments} --ttl={each.ttl} --rrdatas={','.join(each.values)}"
+    else:
+        yield f"gcloud dns record-sets delete {arguments}"
 
 
-def _external_dns(recipe: Recipe) -> str:
-    names = ",".join(dict.fromkeys(f"{record.name}." for record in recipe.usable))
-    namespace, _, name = (recipe.service or '"$NAMESPACE"/"$GATEWAY_SERVICE"').rpartition("/")
-    both = " ".join(quoted(f"{annotation}={names}") for annotation in ANNOTATIONS)
-    return f"{kubectl(recipe.context)} -n {namespace} annotate service {name} --overwrite {both}"
+def _write_digitalocean(each: RecordSet) -> Iterator[str]:
+    """doctl deletes a record by its id, so the command looks that up."""
+    start = "doctl compute domain records"
+    for value in each.removed:
+        condition = f'$2 == "{each.type}" && $3 == "{each.relative_name}"'
+        if each.type != "CNAME":
+            condition += f' && $4 == "{value}"'
+        program = quoted(f"{condition} {{print $1}}")
+        ids = f"{start} list {each.zone} --format ID,Type,Name,Data --no-header | awk {program}"
+        yield f"{start} delete {each.zone} $({ids}) --force"
+    for value in each.added:
+        yield (
+            f"{start} create {each.zone} --record-type {each.type} --record-name {quoted(each.relative_name)} "
+            f"--record-data {value} --record-ttl {each.ttl}"
+        )
 
 
-def _render_nsupdate(recipe: Recipe) -> str:
-    """Input for nsupdate (BIND) or knsupdate. Its prerequisites keep it from overwriting existing records."""
-    host, _, port = (recipe.server or "").partition(":")
-    lines = [f"server {host} {port}".rstrip()] if host else []
-    lines.append(f"zone {recipe.origin}.")
-    for name, kind, ttl, values in _group_records(recipe.usable):
-        # a server ignores a CNAME beside any other record and still reports success (RFC 2136, 3.4.2.2)
-        lines.append(f"prereq nxdomain {name}." if kind == "CNAME" else f"prereq nxrrset {name}. {kind}")
-        lines += [f"update add {name}. {ttl} {kind} {v}{'.' if kind == 'CNAME' else ''}" for v in values]
-    return "\n".join([*lines, "send"])
+def _render_nsupdate(changes: Sequence[DnsChange]) -> Iterator[str]:
+    """One update for each zone. The server refuses it if a name no longer has the records that were read."""
+    for zone in list_zones(changes):
+        open_changes = [change for change in changes if change.zone == zone and not is_done(change)]
+        if not open_changes:
+            yield f"; the records in {zone} are correct"
+            continue
+        yield f"zone {zone}."
+        for change in open_changes:
+            yield from _list_prerequisites(change)
+            for each in list_record_sets([change]):
+                yield from (f"update delete {each.name}. {each.type} {value}" for value in each.removed)
+                yield from (f"update add {each.name}. {each.ttl} {each.type} {value}" for value in each.added)
+        yield "send"
 
 
-_FORMS: dict[Form, Callable[[Recipe], str]] = {
+def _list_prerequisites(change: DnsChange) -> Iterator[str]:
+    """A server ignores an alias beside another record, or a record beside an alias, and reports success (RFC 2136, 3.4.2.2)."""
+    if not change.present and change.wanted[0].type == "CNAME":
+        yield f"prereq nxdomain {change.name}."
+        return
+    record_sets = list_record_sets([change])
+    for each in record_sets:
+        yield from (f"prereq yxrrset {each.name}. {each.type} {value}" for value in each.present)
+        if not each.present:
+            yield f"prereq nxrrset {each.name}. {each.type}"
+    if all(each.type != "CNAME" for each in record_sets):
+        yield f"prereq nxrrset {change.name}. CNAME"
+
+
+def render_annotation(
+    changes: Sequence[DnsChange], context: str | None, service: str | None, annotations: Mapping[str, str] | None
+) -> str:
+    """Return the commands that add the names to a Service (``namespace/name``) for external-dns.
+
+    `annotations` are those that it has; None if they are unknown. The commands fail if the Service has other names by then.
+    """
+    namespace, _, name = (service or '"$NAMESPACE"/"$GATEWAY_SERVICE"').rpartition("/")
+    start = f"{kubectl(context)} -n {namespace}"
+    names = [change.name for change in _without_unknown_domains(changes)]
+    additions, patch = [], []
+    for annotation in ANNOTATIONS:
+        text = (annotations or {}).get(annotation)
+        announced = [entry.strip() for entry in (text or "").split(",") if entry.strip()]
+        missing = [f"{each}." for each in names if each not in {entry.rstrip(".") for entry in announced}]
+        path, value = f"/metadata/annotations/{annotation.replace('/', '~1')}", ",".join([*announced, *missing])
+        if missing and text is None:
+            additions.append(quoted(f"{annotation}={value}"))
+        elif missing:
+            patch += [{"op": "test", "path": path, "value": text}, {"op": "replace", "path": path, "value": value}]
+    commands = [f"{start} annotate service {name} {' '.join(additions)}"] if additions else []
+    if patch:
+        commands.append(
+            f"{start} patch service {name} --type json --patch {quoted(json.dumps(patch, separators=(',', ':')))}"
+        )
+    return "\n".join(commands) or (f"# Service {service} has these names" if names else "")
+
+
+_RENDERERS: dict[Form, Callable[[Sequence[DnsChange]], Iterator[str]]] = {
     "table": _render_table,
     "zone": _render_zone,
     "route53": _render_route53,
-    "azure": _render_azure,
-    "gcp": _render_gcp,
-    "digitalocean": _render_digitalocean,
-    "external-dns": _external_dns,
+    "azure": _render_commands(_write_azure),
+    "gcp": _render_commands(_write_gcp),
+    "digitalocean": _render_commands(_write_digitalocean),
     "nsupdate": _render_nsupdate,
 }
+
+
+def Recipe(domain: str, records: tuple[DnsRecord, ...], **fields: Any) -> DomainState:  # noqa: N802
+    """Transitional: `api.dns_recipe` calls `render_domain` next."""
+    return DomainState(cluster="", domain=domain, mode="manual", records=records, **fields)
+
+
+render = render_domain

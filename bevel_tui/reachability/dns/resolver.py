@@ -1,12 +1,9 @@
 """Questions to name servers, authoritative servers first.
 
 A recursive resolver caches a missing name for up to the zone's SOA minimum (RFC 2308), and all its clients then wait.
-Therefore this module asks recursive resolvers only for names that an authoritative server has. `Resolver.lookup` asks
-the authoritative servers. `Resolver.here` asks the recursive resolvers and requires a successful `Lookup`.
-
-If no authoritative server can be reached (outgoing port 53 is closed), `Resolver.wildcard` asks the recursive
-resolvers for a random label below the domain. Nothing else uses this label, so caching it does no harm, and the
-domain's wildcard record answers it once it exists.
+Therefore `Resolver.lookup` asks the authoritative servers, and `Resolver.here` asks recursive resolvers only for names that
+those have. What counts in the end is the answer that this machine and the nodes get. So if the public answer is not the
+right one, `lookup` also looks for a private zone, in a way that caches nothing that they need (`private_zones`).
 """
 
 from __future__ import annotations
@@ -15,14 +12,15 @@ import asyncio
 import functools
 import ipaddress
 import os
-import secrets
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Outcome, Server, Zone, merge_answers
+from bevel_tui.reachability.dns.private_zones import PodNames, look_up_in_system, look_up_privately
 from bevel_tui.reachability.dns.query import Wire
+from bevel_tui.reachability.gateway_addresses import is_aws_name, is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 
 #: servers of a parent zone that are tried before the search ends
@@ -41,6 +39,8 @@ class Resolver:
     - `timeout`: seconds for one question to one server. UDP is tried twice.
     - `hosts_file`: a hosts file, whose names no server is asked for. None: no such file counts.
     - `domains`: the address of all names in a domain of local clusters. Only their pods have a server for these.
+    - `asks_system`: whether the operating system may know resolvers that `recursive` lacks.
+    - `pods`: the last place to ask. None: no pod is started.
     """
 
     dialer: Dialer
@@ -49,6 +49,8 @@ class Resolver:
     timeout: float = 2.0
     hosts_file: Path | None = None
     domains: Mapping[str, str] = field(default_factory=dict)
+    asks_system: bool = False
+    pods: PodNames | None = None
     _zones: dict[str, Zone] = field(default_factory=dict)
     _walked: dict[str, Zone] = field(default_factory=dict)
     _first: asyncio.Lock = field(default_factory=asyncio.Lock)
@@ -69,7 +71,8 @@ class Resolver:
         given_servers = tuple(Server.parse(text) for text in resolvers)
         given_addresses = {(server.address, server.port) for server in given_servers}
         system = tuple(server for server in system_servers() if (server.address, server.port) not in given_addresses)
-        return cls(dialer, recursive=(*system, *given_servers), timeout=timeout, hosts_file=find_path())
+        recursive = (*system, *given_servers)
+        return cls(dialer, (), recursive, timeout, find_path(), asks_system=sys.platform == "darwin")
 
     def is_in_hosts_file(self, name: str) -> bool:
         """Whether the hosts file of this machine has a name, which no DNS server is asked for then."""
@@ -83,21 +86,63 @@ class Resolver:
         """Access to single questions."""
         return Wire(self.dialer, self.timeout)
 
-    async def lookup(self, name: str, *, _depth: int = 0) -> Lookup:
-        """Ask all authoritative servers of `name` in parallel.
+    async def lookup(
+        self,
+        name: str,
+        *,
+        accept: Callable[[Lookup], bool] = lambda lookup: bool(lookup.addresses),
+        is_in_use: bool = False,
+        _depth: int = 0,
+    ) -> Lookup:
+        """Return the first answer that the caller accepts: of the hosts file, the public servers, a private zone, or pods.
 
-        If an alias (CNAME) leads out of the zone, the authoritative servers of its target are asked. Failures of
-        servers are outcomes, never exceptions. A name in the hosts file has its addresses from there.
+        If it accepts none, the result is that of the zone which this machine uses. `is_in_use`: others ask resolvers for the name
+        anyway, so they may cache that it is missing. Failures of servers are outcomes, never exceptions.
         """
         for domain, address in self.domains.items():
             if f".{name}".endswith(f".{domain}"):
-                source = Server("the description of the local clusters")
-                answer = Answer(source, name, "answer", (address,), authoritative=True)
-                return Lookup(name, Zone(None, (source,)), (answer,), "answer", (address,))
+                return Lookup.from_source(name, "the description of the local clusters", (address,), "authorities")
         if listed_addresses := self._find_in_hosts_file(name):
-            file = Server(str(self.hosts_file))
-            answer = Answer(file, name, "answer", listed_addresses, authoritative=True)
-            return Lookup(name, Zone(None, (file,)), (answer,), "answer", listed_addresses, in_hosts_file=True)
+            return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
+        public = await self._look_up_publicly(name, _depth)
+        # while the public servers differ, a resolver may ask the one that lacks the name
+        if accept(public) or public.outcome == "disagree" or "." not in name:
+            return public
+        private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
+        if private is not None and accept(private):
+            return private
+        if self.asks_system and (system := await look_up_in_system(name)) and accept(system):
+            return system
+        if (inside := await self._look_up_in_pods(public)) and accept(inside):
+            return inside
+        if private is None:
+            return public
+        if private.addresses or (private.source == "private-zone" and "." in (private.zone.name or "")):
+            return private
+        if public.outcome == "no-authority":
+            return replace(public, zone=replace(public.zone, name=private.zone.name), answers=private.answers)
+        return public
+
+    async def find_gateway_addresses(self, addresses: Sequence[str]) -> tuple[str, ...]:
+        """Return the addresses behind the host names among a gateway's `addresses`.
+
+        AWS tells the name of a load balancer minutes before it exists, so no resolver may cache that it is missing.
+        """
+        names = [address for address in addresses if not is_ip(address)]
+        lookups = await asyncio.gather(*(self.lookup(name, is_in_use=not is_aws_name(name)) for name in names))
+        return tuple(address for lookup in lookups for address in lookup.addresses)
+
+    async def _look_up_in_pods(self, public: Lookup) -> Lookup | None:
+        """A pod cannot disable DNSSEC validation. Below a signed zone, its question could hide the records that come later."""
+        if self.pods is None:
+            return None
+        is_risky = public.outcome == "nxdomain" and not self.pods.expects_private_zone
+        if is_risky and await self.wire.has_signed_gaps(public.answers[0].server, public.name):
+            return None
+        return await self.pods.look_up(public.name)
+
+    async def _look_up_publicly(self, name: str, depth: int) -> Lookup:
+        """Ask all authoritative servers in parallel. If an alias (CNAME) leads out of the zone, its target is looked up."""
         zone = await self.zone(name)
         if not zone.servers:
             return Lookup(name, zone, (), "no-authority")
@@ -110,9 +155,9 @@ class Resolver:
                 answers = await self._ask_all(zone.servers, name)
         lookup = merge_answers(name, zone, answers)
         if lookup.outcome == "answer" and not lookup.addresses and lookup.chain:
-            if _depth >= _CHAIN:
+            if depth >= _CHAIN:
                 return Lookup(name, zone, answers, "servfail", chain=lookup.chain)
-            target = await self.lookup(lookup.chain[-1], _depth=_depth + 1)
+            target = await self.lookup(lookup.chain[-1], is_in_use=not is_aws_name(lookup.chain[-1]), _depth=depth + 1)
             return Lookup(
                 name,
                 zone,
@@ -125,12 +170,13 @@ class Resolver:
             )
         return lookup
 
-    async def texts(self, name: str) -> tuple[str, ...]:
-        """The TXT records of a name, from the first authoritative server that answers."""
+    async def texts(self, name: str, view: Lookup | None = None) -> tuple[str, ...]:
+        """The TXT records of a name, from the first server that answers. If `view` comes from resolvers, these are asked."""
         import dns.rdatatype
 
-        for server in (await self.zone(name)).servers:
-            reply = await self.wire.query(server, name, "TXT")
+        recursion = view is not None and view.source in ("private-zone", "resolvers")
+        for server in self.recursive if recursion else (await self.zone(name)).servers:
+            reply = await self.wire.query(server, name, "TXT", recursion=recursion)
             if reply.message is None:
                 continue
             record_sets = (r for r in reply.message.answer if r.rdtype == dns.rdatatype.TXT)
@@ -147,14 +193,9 @@ class Resolver:
         """
         if lookup.outcome != "answer":
             raise ValueError(f"no recursive resolver can be used for {lookup.name}: {lookup.outcome}")
-        if self.is_in_hosts_file(lookup.name):
+        if lookup.source != "authorities":
             return ()
         return await self._ask_all(self.recursive, lookup.name, recursion=True)
-
-    async def wildcard(self, domain: str) -> tuple[Answer, ...]:
-        """Ask the recursive resolvers for a random label below `domain` (see the module's docstring)."""
-        label = f"bevel-tui-{secrets.token_hex(6)}"
-        return await self._ask_all(self.recursive, f"{label}.{domain}", recursion=True)
 
     async def zone(self, name: str) -> Zone:
         """The zone of `name` and its authoritative servers, searched from the top-level domain down.

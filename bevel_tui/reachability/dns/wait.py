@@ -15,18 +15,17 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple, Protocol
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Server
-from bevel_tui.reachability.dns.explain_wrong_answers import resolver_fault
+from bevel_tui.reachability.dns.explain_wrong_answers import PROXY_ADVICE, is_proxied, resolver_fault
+from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns_records import is_ip, leads_there, records, zone_lines
+from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
 from bevel_tui.records import address_names
-from bevel_tui.records.events import DnsRecord
+from bevel_tui.records.events import DnsChange, DnsRecord
 
 Mode = Literal["manual", "external-dns", "rfc2136", "skip"]
 
 #: seconds that recursive resolvers get to expire answers from before the records existed
 PATIENCE = 300.0
-
-#: used below a domain without known hosts; only the wildcard can answer it
-PROBE_LABEL = "bevel-tui-probe"
 
 
 class GateResolver(Protocol):
@@ -37,17 +36,17 @@ class GateResolver(Protocol):
         """The recursive resolvers of this machine and of the preset."""
         ...
 
-    async def lookup(self, name: str) -> Lookup:
-        """The answer of the authoritative servers."""
+    async def lookup(self, name: str, *, accept: Callable[[Lookup], bool]) -> Lookup:
+        """The first answer that the caller accepts, or else that of the zone which this machine uses."""
+        ...
+
+    async def find_gateway_addresses(self, addresses: Sequence[str]) -> tuple[str, ...]:
+        """The addresses behind a gateway's host names."""
         ...
 
     async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
         """The answers of the recursive resolvers for a name that the authoritative servers have. Raises ValueError
         for other names."""
-        ...
-
-    async def wildcard(self, domain: str) -> tuple[Answer, ...]:
-        """The answers of the recursive resolvers for a random label."""
         ...
 
 
@@ -59,6 +58,8 @@ class GateState:
     - `behind`: resolvers that still give another answer then.
     - `elsewhere`: the addresses with which the authoritative servers answer instead of the gateway's.
     - `waiting_for`: one line for progress views.
+    - `is_only_inside`: pods resolve the names, but this machine does not.
+    - `changes`: `records` compared with their zones. The caller of `gate` adds them.
     """
 
     domain: str
@@ -71,6 +72,8 @@ class GateState:
     zone: str | None = None
     behind: dict[str, str] = field(default_factory=dict)
     elsewhere: tuple[str, ...] = ()
+    is_only_inside: bool = False
+    changes: tuple[DnsChange, ...] = ()
 
 
 async def gate(
@@ -117,9 +120,10 @@ async def gate(
     pause = first
     behind_them = _Followers(resolver, patience)
     while True:
-        round_result = await _ask_authorities(domain, names, expected, resolver, mode)
+        round_result = await _ask_servers(domain, names, expected, resolver, mode)
         if round_result.agreed:
-            if last is not None and resolver.recursive and not behind_them.asked:
+            is_public = round_result.agreed[0].source == "authorities"
+            if last is not None and resolver.recursive and is_public and not behind_them.asked:
                 yield replace(
                     last,
                     servers=round_result.servers,
@@ -138,6 +142,7 @@ async def gate(
             round_result.zone,
             round_result.behind if round_result.ready else {},
             round_result.elsewhere,
+            round_result.is_only_inside,
         )
         if state != last:
             yield state
@@ -165,6 +170,7 @@ class _Round(NamedTuple):
     #: seconds until the cached answer of the last resolver expires
     late: int = 0
     elsewhere: tuple[str, ...] = ()
+    is_only_inside: bool = False
 
 
 class _Followers:
@@ -233,57 +239,45 @@ def _resolver_of(answer: Answer) -> str:
     return f"resolver {answer.server.label}"
 
 
-async def _ask_authorities(
+async def _ask_servers(
     domain: str, names: Sequence[str], expected: Sequence[str], resolver: GateResolver, mode: Mode
 ) -> _Round:
     """Ask one question per name. Only the first name is asked until its answer is correct, to save requests."""
-    behind = await _gateway_addresses(expected, resolver)
-    actor = {"external-dns": "external-dns to create ", "rfc2136": "the server to accept "}.get(mode, "")
-    first = await resolver.lookup(names[0])
-    if first.outcome == "no-authority":
-        return await _through_wildcard(domain, expected, behind, first, resolver)
-    servers = {answer.server.label: answer.words for answer in first.answers}
-    if not _leads_to_gateway(first, expected, behind):
-        waiting_for = f"{actor}the records for {domain} ({names[0]}: {_describe_wrong_answer(first, expected)})"
-        return _Round(
-            False, servers, (), waiting_for, first.zone.name, elsewhere=() if first.in_hosts_file else first.addresses
+    behind = await resolver.find_gateway_addresses(expected)
+
+    def is_right(lookup: Lookup) -> bool:
+        return _leads_to_gateway(lookup, expected, behind)
+
+    def wait_for(lookup: Lookup) -> str:
+        if unpublishable := describe_unpublishable(expected):
+            return f"an address that DNS can publish: {unpublishable}. {UNPUBLISHABLE_REMEDY}"
+        actor = {"external-dns": "external-dns to create ", "rfc2136": "the server to accept "}.get(mode, "")
+        place = (
+            f" in the private zone {lookup.zone.name}" if lookup.source == "private-zone" and lookup.zone.name else ""
         )
-    other_lookups = await asyncio.gather(*(resolver.lookup(name) for name in names[1:]))
-    for lookup in other_lookups:
-        if not _leads_to_gateway(lookup, expected, behind):
+        return f"{actor}the records for {domain}{place} ({lookup.name}: {_describe_wrong_answer(lookup, expected)})"
+
+    first = await resolver.lookup(names[0], accept=is_right)
+    servers = {answer.server.label: answer.words for answer in first.answers}
+    if first.outcome == "no-authority":
+        servers["authority"] = first.zone.problem or "not found"
+    if not is_right(first):
+        elsewhere = first.addresses if first.source == "authorities" else ()
+        return _Round(False, servers, (), wait_for(first), first.zone.name, elsewhere=elsewhere)
+    lookups = (first, *await asyncio.gather(*(resolver.lookup(name, accept=is_right) for name in names[1:])))
+    for lookup in lookups:
+        if not is_right(lookup):
             servers = {answer.server.label: f"{lookup.name}: {answer.words}" for answer in lookup.answers}
-            waiting_for = f"{actor}the records for {domain} ({lookup.name}: {_describe_wrong_answer(lookup, expected)})"
-            return _Round(False, servers, (), waiting_for, lookup.zone.name)
-    return _Round(True, servers, first.addresses, "", first.zone.name, (first, *other_lookups))
-
-
-async def _through_wildcard(
-    domain: str, expected: Sequence[str], behind: Sequence[str], lookup: Lookup, resolver: GateResolver
-) -> _Round:
-    """Without access to authoritative servers, ask for a random label, which only the domain's wildcard can answer."""
-    answers = await resolver.wildcard(domain)
-    # the label in a refusal is random; remove it, so that the text does not change in every round
-    servers = {answer.server.label: f"*.{domain}: {answer.words}" for answer in answers}
-    servers["authority"] = lookup.zone.problem or "not found"
-    spoke = [answer for answer in answers if answer.outcome in ("answer", "nxdomain", "nodata")]
-    if spoke and all(a.addresses and leads_there(a.addresses, a.chain, expected, behind) for a in spoke):
-        return _Round(True, servers, spoke[0].addresses, "")
-    return _Round(False, servers, (), f"the wildcard record for {domain} ({lookup.words})")
-
-
-async def _gateway_addresses(expected: Sequence[str], resolver: GateResolver) -> tuple[str, ...]:
-    addresses: list[str] = []
-    for name in expected:
-        if not is_ip(name):
-            addresses.extend((await resolver.lookup(name)).addresses)
-    return tuple(addresses)
+            return _Round(False, servers, (), wait_for(lookup), lookup.zone.name)
+    is_only_inside = any(lookup.source == "pods" for lookup in lookups)
+    return _Round(True, servers, first.addresses, "", first.zone.name, lookups, is_only_inside=is_only_inside)
 
 
 def _leads_to_gateway(lookup: Lookup, expected: Sequence[str], behind: Sequence[str]) -> bool:
     """Whether all answers of authoritative servers lead to the gateway, and there is at least one answer."""
     if lookup.outcome not in ("answer", "disagree") or not lookup.addresses:
         return False
-    spoke = [answer for answer in lookup.answers if answer.outcome in ("answer", "nxdomain", "nodata")]
+    spoke = [answer for answer in lookup.answers if answer.is_definite]
     for answer in spoke:
         aliased = not answer.addresses and bool(answer.chain)
         addresses = lookup.addresses if aliased else answer.addresses
@@ -294,6 +288,9 @@ def _leads_to_gateway(lookup: Lookup, expected: Sequence[str], behind: Sequence[
 
 
 def _describe_wrong_answer(lookup: Lookup, expected: Sequence[str]) -> str:
-    if lookup.outcome == "answer":
-        return f"{lookup.words} instead of {' '.join(expected)}" if lookup.addresses else "resolves to no address"
-    return lookup.words
+    if lookup.outcome != "answer":
+        return lookup.words
+    if not lookup.addresses:
+        return "resolves to no address"
+    proxy = f"; {PROXY_ADVICE}" if is_proxied(lookup.addresses) else ""
+    return f"{lookup.words} instead of {' '.join(choose_addresses(expected))}{proxy}"

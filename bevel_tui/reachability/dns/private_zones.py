@@ -1,0 +1,169 @@
+"""Names that only resolvers know: private zones of a cloud, the inner view of a split horizon, and a cluster's own DNS.
+
+Such a zone has no delegation, so only a question to a resolver finds it. A resolver caches a missing name, and the nodes must not
+wait for that. So the first question is for a random label beside the name, which nobody else uses and no cache has. If the
+resolver's answer differs from that of the public servers, the resolver has a zone of its own. The question disables DNSSEC
+validation, so that BIND does not infer from the answer that neighbouring names are missing too (RFC 8198).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+import socket
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.reachability.dns.answers import Answer, Lookup, Server, Zone, merge_answers
+from bevel_tui.reachability.dns.query import Wire
+
+#: the first label of a name that only a wildcard can answer
+PROBE_LABEL = "bevel-tui-probe"
+#: seconds for which a resolver may cache a missing name without delaying anybody
+_HARMLESS_TTL = 30
+#: seconds between two pods that look for the names, at first and at most
+_FIRST_PAUSE, _LONGEST_PAUSE = 5.0, 60.0
+
+#: resolves names in a pod; None if no pod can run
+AskPod = Callable[[Sequence[str]], Awaitable[Mapping[str, tuple[str, ...]] | None]]
+
+
+def make_random_name(domain: str) -> str:
+    """Return a name below `domain` that no cache has."""
+    return f"bevel-tui-{secrets.token_hex(6)}.{domain}"
+
+
+async def look_up_privately(
+    wire: Wire, resolvers: Sequence[Server], public: Lookup, *, is_in_use: bool
+) -> Lookup | None:
+    """Return the answer of those resolvers that do not follow the public servers. None if all follow them.
+
+    If no public server can be reached, all resolvers count. `is_in_use`: others ask for the name anyway, so a cached negative
+    answer adds no harm.
+    """
+    name = public.name
+    random_name = make_random_name(name.partition(".")[2])
+    probes = await asyncio.gather(*(wire.ask(each, random_name, recursion=True, unchecked=True) for each in resolvers))
+    # after the resolvers, so that a record that was created meanwhile is not taken for a private one
+    public_probes = await asyncio.gather(*(wire.ask(server, random_name) for server in public.zone.servers))
+    public_probes = [answer for answer in public_probes if answer.is_definite]
+    own_views = [
+        probe for probe in probes if probe.is_definite and _has_own_view(probe, public_probes, public.zone.name)
+    ]
+    if not own_views:
+        return None
+    # a domain without working public servers, such as one below .internal, exists only privately
+    is_blocked = public.zone.code == "dns-unreachable" or any(
+        answer.outcome == "timeout" or answer.transport == "tcp" for answer in public.answers
+    )
+    is_private = bool(public_probes) or not is_blocked
+    answers = await asyncio.gather(
+        *(_ask_harmlessly(wire, probe, name, is_in_use=is_in_use, is_private=is_private) for probe in own_views)
+    )
+    answers = [answer for answer in answers if answer.addresses] or answers
+    zone = Zone(await _find_zone_name(wire, answers[0].server, random_name), tuple(each.server for each in answers))
+    return replace(merge_answers(name, zone, answers), source="private-zone" if is_private else "resolvers")
+
+
+def _has_own_view(probe: Answer, public_probes: Sequence[Answer], public_zone: str | None) -> bool:
+    if public_zone and probe.soa is not None and not probe.chain and not f".{probe.soa[0]}".endswith(f".{public_zone}"):
+        return False  # it has cached that the public zone is missing, or it filters the domain
+    return not any(_is_same_view(probe, public) for public in public_probes)
+
+
+def _is_same_view(probe: Answer, public: Answer) -> bool:
+    if probe.chain or public.chain:  # the addresses behind an alias change
+        return probe.chain[:1] == public.chain[:1]
+    if probe.addresses:
+        return not set(probe.addresses).isdisjoint(public.addresses)
+    # without a zone in its answer, the resolver only filters
+    return probe.soa is None or (probe.soa == public.soa and not public.addresses)
+
+
+async def _ask_harmlessly(wire: Wire, probe: Answer, name: str, *, is_in_use: bool, is_private: bool) -> Answer:
+    """Ask the resolver of `probe` for `name`. Without recursion, it answers from its own zones and its cache, and caches nothing."""
+    if name.startswith(f"{PROBE_LABEL}."):
+        return replace(probe, name=name)
+    is_brief = probe.negative_ttl is not None and probe.negative_ttl <= _HARMLESS_TTL
+    if probe.addresses or (is_private and (is_in_use or is_brief)):
+        return await wire.ask(probe.server, name, recursion=True)
+    known = await wire.ask(probe.server, name)
+    return known if known.addresses else replace(probe, name=name)
+
+
+async def _find_zone_name(wire: Wire, resolver: Server, name: str) -> str | None:
+    """The zone of a name according to a resolver. An alias hides it, so the names above are tried next."""
+    while "." in name:
+        if zone := await wire.find_zone(resolver, name):
+            return zone
+        name = name.partition(".")[2]
+    return None
+
+
+async def look_up_in_system(name: str) -> Lookup | None:
+    """Return the system's answer for a name whose wildcard it resolves. A VPN on macOS does not list its resolvers in resolv.conf."""
+
+    async def resolve(host: str) -> tuple[str, ...]:
+        try:
+            entries = await asyncio.get_running_loop().getaddrinfo(host, None, type=socket.SOCK_STREAM)
+        except OSError:
+            return ()
+        return tuple(sorted({str(entry[4][0]) for entry in entries}))
+
+    addresses = await resolve(make_random_name(name.partition(".")[2]))
+    if addresses and not name.startswith(f"{PROBE_LABEL}."):
+        addresses = await resolve(name)
+    return Lookup.from_source(name, "this machine", addresses, "private-zone") if addresses else None
+
+
+class PodNames:
+    """What the pods of one cluster resolve. One pod answers for all names, and its result is used for a growing time.
+
+    Pods are asked for the wildcard above each of `hosts`, and for `gateway_names` themselves. With `in_background`, `look_up`
+    never waits for a pod, and the owner calls `close`. `expects_private_zone`: the gateway has only private addresses.
+    """
+
+    def __init__(
+        self,
+        ask: AskPod,
+        hosts: Iterable[str],
+        gateway_names: Iterable[str],
+        *,
+        expects_private_zone: bool,
+        in_background: bool = False,
+    ) -> None:
+        self.expects_private_zone = expects_private_zone
+        self._ask = ask
+        self._domains = sorted({host.partition(".")[2] for host in hosts})
+        self._gateway_names = tuple(gateway_names)
+        self._in_background = in_background
+        self._addresses: dict[str, tuple[str, ...]] = {}
+        self._task: asyncio.Task[None] | None = None
+        self._pause = _FIRST_PAUSE
+        self._next_time = 0.0
+
+    async def look_up(self, name: str) -> Lookup | None:
+        """Return the pods' answer. None if they do not resolve the name, or if that is not known yet."""
+        key = name if name in self._gateway_names else f"*.{name.partition('.')[2]}"
+        if key not in self._gateway_names and key[2:] not in self._domains:
+            return None
+        if (self._task is None or self._task.done()) and asyncio.get_running_loop().time() >= self._next_time:
+            self._task = asyncio.create_task(self._refresh())
+        if self._task is not None and not self._in_background:
+            await asyncio.shield(self._task)
+        addresses = self._addresses.get(key)
+        return Lookup.from_source(name, "a pod in the cluster", addresses, "pods") if addresses else None
+
+    async def close(self) -> None:
+        """Stop a pod that still runs."""
+        if self._task is not None:
+            self._task.cancel()
+            await asyncio.gather(self._task, return_exceptions=True)
+
+    async def _refresh(self) -> None:
+        questions = {f"*.{domain}": make_random_name(domain) for domain in self._domains}
+        questions |= {name: name for name in self._gateway_names}
+        answers = await self._ask(list(questions.values())) or {}
+        self._addresses = {key: answers.get(name, ()) for key, name in questions.items()}
+        self._next_time = asyncio.get_running_loop().time() + self._pause
+        self._pause = min(2 * self._pause, _LONGEST_PAUSE)

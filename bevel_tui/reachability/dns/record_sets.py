@@ -1,0 +1,66 @@
+"""Changes in the unit that DNS providers work with: all records of one name and type. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from bevel_tui.records.events import DnsChange, DnsRecord
+
+
+@dataclass(frozen=True, slots=True)
+class RecordSet:
+    """`values` are wanted, and empty for a set that must go. `present` is what the zone has. An alias ends with a dot."""
+
+    zone: str
+    is_private: bool
+    name: str
+    type: str
+    ttl: int
+    values: tuple[str, ...]
+    present: tuple[str, ...]
+
+    @property
+    def relative_name(self) -> str:
+        """The name within its zone; ``@`` for the zone itself."""
+        return "@" if self.name == self.zone else self.name.removesuffix(f".{self.zone}")
+
+    @property
+    def added(self) -> tuple[str, ...]:
+        """The values that the zone lacks."""
+        return tuple(value for value in self.values if value not in self.present)
+
+    @property
+    def removed(self) -> tuple[str, ...]:
+        """The values that must go."""
+        return tuple(value for value in self.present if value not in self.values)
+
+    @property
+    def is_done(self) -> bool:
+        """Whether the zone has exactly the wanted values."""
+        return not self.added and not self.removed
+
+
+def list_zones(changes: Sequence[DnsChange]) -> list[str]:
+    """Return the zones of these changes, each once."""
+    return list(dict.fromkeys(change.zone for change in changes))
+
+
+def list_record_sets(changes: Sequence[DnsChange]) -> list[RecordSet]:
+    """Return the sets by zone. Within a name, those that go come first, because an alias tolerates no other record."""
+    record_sets = []
+    zones = list_zones(changes)
+    for change in sorted(changes, key=lambda change: zones.index(change.zone)):
+        of_name = []
+        for kind in dict.fromkeys(record.type for record in (*change.wanted, *(change.present or ()))):
+            wanted = [record for record in change.wanted if record.type == kind]
+            present = [record for record in change.present or () if record.type == kind]
+            values, present_values = _list_values(wanted), _list_values(present)
+            ttl = (present if not wanted or set(values) == set(present_values) else wanted)[0].ttl
+            of_name.append(RecordSet(change.zone, change.is_private, change.name, kind, ttl, values, present_values))
+        record_sets += sorted(of_name, key=lambda each: bool(each.values))
+    return record_sets
+
+
+def _list_values(records: Sequence[DnsRecord]) -> tuple[str, ...]:
+    return tuple(f"{record.value}." if record.type == "CNAME" else record.value for record in records)

@@ -1,0 +1,151 @@
+"""The one list of changes from which every format is written: each name's records, its zone, and what the zone has now.
+
+A wildcard below the cluster's domain belongs to the network, so it is replaced. The domain's own name is optional and may serve
+a web site or mail. It gets a record only if it has none, or the same as the wildcard.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from bevel_tui.reachability.dns.answers import Lookup
+from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, make_random_name
+from bevel_tui.reachability.dns.resolver import Resolver
+from bevel_tui.reachability.dns_records import is_ip, leads_there
+from bevel_tui.reachability.gateway_addresses import is_aws_name
+from bevel_tui.records.events import DnsChange, DnsRecord
+
+#: the types that are usual beside an address. An alias tolerates none of them (RFC 1034, 3.6.2).
+_OTHER_TYPES = ("TXT", "MX", "CAA")
+
+
+@dataclass(frozen=True, slots=True)
+class NameContent:
+    """What a zone has at one name. `records` is None if no server has told."""
+
+    zone: str | None = None
+    records: tuple[DnsRecord, ...] | None = None
+    has_other_types: bool = False
+    is_private: bool = False
+
+
+async def read_changes(
+    resolver: Resolver, wanted: Sequence[DnsRecord], addresses: Sequence[str]
+) -> tuple[DnsChange, ...]:
+    """Compare the records from `dns_records.records` with their zones. `addresses` are all those of the gateway."""
+    names = list(dict.fromkeys(record.name for record in wanted))
+    contents = await asyncio.gather(
+        *(_read_name(resolver, name, addresses, is_host=_is_host(name, names)) for name in names)
+    )
+    behind = await resolver.find_gateway_addresses(addresses)
+    return list_changes(wanted, dict(zip(names, contents, strict=True)), (*addresses, *behind))
+
+
+def list_changes(
+    wanted: Sequence[DnsRecord], contents: Mapping[str, NameContent], gateway: Sequence[str] = ()
+) -> tuple[DnsChange, ...]:
+    """Return a change for each name that the network may and can set. Pure.
+
+    An ALIAS of Route 53 looks like addresses. It stays if these are among those in `gateway`.
+    """
+    changes = []
+    for name in dict.fromkeys(record.name for record in wanted):
+        content = contents.get(name, NameContent())
+        records = tuple(record for record in wanted if record.name == name)
+        zone = content.zone or guess_zone(name)
+        wildcard = contents.get(f"*.{name}", NameContent())
+        is_optional = any(record.name == f"*.{name}" for record in wanted)
+        if is_optional and content.records and _list_values(content.records) != _list_values(wildcard.records or ()):
+            continue
+        if is_optional and records[0].type == "CNAME" and (name == zone or content.has_other_types):
+            continue
+        if _is_right_otherwise(content.records or (), records, gateway):
+            continue
+        changes.append(
+            DnsChange(zone=zone, name=name, wanted=records, present=content.records, is_private=content.is_private)
+        )
+    return tuple(changes)
+
+
+def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:
+    """Return the change for a zone that the user has named. None if the name belongs to another zone.
+
+    If that zone lies below the one that was found, this machine cannot see it, and its contents are unknown.
+    """
+    if change.zone == zone:
+        return change
+    is_inside = f".{change.name}".endswith(f".{zone}")
+    is_guessed = change.present is None and change.zone == guess_zone(change.name)
+    if not is_inside or not (zone.endswith(f".{change.zone}") or is_guessed):
+        return None
+    if change.name == zone and change.wanted[0].type == "CNAME":
+        return None
+    return change.model_copy(update={"zone": zone, "present": None, "is_private": change.is_private or not is_guessed})
+
+
+def guess_zone(name: str) -> str:
+    """Return the usual zone of a record whose zone is unknown: the parent of its domain."""
+    domain = name.removeprefix("*.")
+    parent = domain.partition(".")[2]
+    return parent if "." in parent else domain
+
+
+def is_done(change: DnsChange) -> bool:
+    """Whether the zone has the wanted records. Their TTL is the owner's choice."""
+    return change.present is not None and _list_values(change.present) == _list_values(change.wanted)
+
+
+def _list_values(records: Sequence[DnsRecord]) -> set[tuple[str, str]]:
+    return {(record.type, record.value) for record in records}
+
+
+def _is_right_otherwise(present: Sequence[DnsRecord], wanted: Sequence[DnsRecord], gateway: Sequence[str]) -> bool:
+    values = [record.value for record in present]
+    return is_aws_name(wanted[0].value) and all(map(is_ip, values)) and leads_there(values, (), gateway, ())
+
+
+def _is_host(name: str, names: Sequence[str]) -> bool:
+    return not name.startswith("*.") and f"*.{name}" not in names
+
+
+async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *, is_host: bool) -> NameContent:
+    domain = name.removeprefix("*.")
+    view = await resolver.lookup(f"{PROBE_LABEL}.{domain}", accept=lambda lookup: _leads_to(lookup, addresses))
+    zone = view.zone.name if "." in (view.zone.name or "") else None  # the registry's zone only lacks the delegation
+    is_private = view.source == "private-zone"
+    server = next(
+        (answer.server for answer in view.answers if answer.is_definite and is_ip(answer.server.address)), None
+    )
+    recursion = view.source != "authorities" or view.outcome == "no-authority"
+    # a resolver must not cache that a host is missing, or that a public domain is
+    if server is None or (recursion and name == domain and (is_host or not is_private)):
+        return NameContent(zone, is_private=is_private)
+
+    async def read(asked_name: str, kinds: Sequence[str]) -> list[tuple[str, str, int]] | None:
+        sets = await asyncio.gather(
+            *(resolver.wire.read_set(server, asked_name, kind, recursion=recursion) for kind in kinds)
+        )
+        return None if None in sets else [entry for entries in sets for entry in entries or ()]
+
+    kinds = ("CNAME", "A", "AAAA")
+    # a random label gets the wildcard's records with their full TTL, also through a cache
+    entries = await read(make_random_name(domain) if name != domain else name, kinds)
+    if entries is None:
+        return NameContent(zone, is_private=is_private)
+    if entries and domain != zone:
+        inherited = await read(make_random_name(domain.partition(".")[2]), kinds)
+        is_inherited = {entry[:2] for entry in inherited or ()} == {entry[:2] for entry in entries}
+        # a wildcard further up answers for the domain's own name, too, unless the domain exists (RFC 4592, 2.2.2)
+        if is_inherited and (name == domain or (recursion and not is_private) or await read(domain, kinds)):
+            return NameContent(zone, None, is_private=is_private)
+    records = tuple(
+        DnsRecord.model_validate({"name": name, "type": t, "value": v, "ttl": ttl}) for t, v, ttl in entries
+    )
+    has_other_types = name == domain and bool(await read(name, _OTHER_TYPES))
+    return NameContent(zone, records, has_other_types, is_private)
+
+
+def _leads_to(lookup: Lookup, addresses: Sequence[str]) -> bool:
+    return leads_there(lookup.addresses, lookup.chain, addresses, ())
