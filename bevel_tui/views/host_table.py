@@ -100,7 +100,7 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
 def draw_table(rows: Sequence[HostRow], canvas: Canvas, *, folds: bool = False) -> list[TableLine]:
     """The line of column titles, then each cluster's heading and rows.
 
-    `folds`: if more than two rows of a cluster are alike, they share one line.
+    `folds`: many rows of a cluster that are alike share one line.
     """
     domains = {cluster: _find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
     labelled = [(row.host.removesuffix(f".{domains[row.cluster]}"), row) for row in rows]
@@ -138,7 +138,7 @@ def _fold_alike(labelled: Sequence[tuple[str, HostRow]]) -> list[tuple[str, Host
     folded = []
     for group in groups.values():
         label, first = group[0]
-        if len(group) <= 2:
+        if len(group) <= (3 if is_bad(first.state) else 2):
             folded += group
             continue
         rows = [row for _, row in group]
@@ -224,6 +224,10 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
             groups.setdefault((check.status, check.code or check.id, check.remedy), []).append(check)
     problems = []
     for first, *others in groups.values():
-        details = (f"and {len(others)} more, such as {others[0].target}",) if others else ()
-        problems.append(replace(from_check(first), details=details))
+        problem = from_check(first)
+        if others and all(check.summary == first.summary and check.category == "objects" for check in others):
+            problem = replace(problem, places=())  # several ports of one object
+        elif others:
+            problem = replace(problem, details=(f"and {len(others)} more, such as {others[0].target}",))
+        problems.append(problem)
     return problems
