@@ -25,8 +25,8 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
     cluster.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.clusters.state.recorded_state import read_past
     from bevel_tui.deploy.handoff.bundle_export import make_bundle
+    from bevel_tui.deploy.read_running_network import read_past
 
     stored_past = await read_past(network, options or RunOptions())
     past = None if stored_past is None else stored_past.after(network)
@@ -39,8 +39,8 @@ def open_bundle(path: Path, network: Network | None = None) -> Bundle:
     Raises BevelError(handoff-refused), also for bundles with private material.
     """
     from bevel_tui.clusters.state.bundle_file import load_bundle
-    from bevel_tui.clusters.state.recorded_state import read_bundled_past
     from bevel_tui.deploy.handoff.bundle_import import check_against_plan
+    from bevel_tui.plan.running.past import read_bundled_past
 
     bundle = load_bundle(path)
     if network is not None:
@@ -61,8 +61,9 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
     Raises BevelError(handoff-refused) for material that the plan does not need, and errors of clusters.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.clusters.state.recorded_state import read_bundled_past, read_past
     from bevel_tui.deploy.handoff.bundle_import import store_bundle
+    from bevel_tui.deploy.read_running_network import read_past
+    from bevel_tui.plan.running.past import read_bundled_past
 
     own_past = await read_past(network, options or RunOptions())
     past = own_past or read_bundled_past(bundle.memory, network)

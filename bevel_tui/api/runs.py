@@ -85,12 +85,9 @@ async def domains(network: Network, options: RunOptions | None = None) -> list[D
 
 def dns_recipe(waiting: DomainState | DnsWaiting, form: Form) -> str:
     """The records of a waiting domain in one of the formats in `dns_forms`. Pure."""
-    from bevel_tui.reachability.dns.record_formats import Recipe, render
+    from bevel_tui.reachability.dns.record_formats import render_domain
 
-    recipe = Recipe(
-        waiting.domain, waiting.records, zone=waiting.zone, service=waiting.service, context=waiting.context
-    )
-    return render(recipe, form)
+    return render_domain(waiting, form)
 
 
 def dns_forms() -> tuple[Form, ...]:

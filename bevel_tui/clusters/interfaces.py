@@ -11,8 +11,8 @@ from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import Any, Literal, Protocol
 
-from bevel_tui.helm.release_charts import Located
 from bevel_tui.kube.exec_streams import ExecStream
+from bevel_tui.records.located_chart import Located
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 __all__ = ["Charts", "Cluster", "Located", "PlanLike"]

@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.deploy.losses import network_state
 from bevel_tui.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
 from bevel_tui.deploy.probe.ledger_verdict import judge_ledger
-from bevel_tui.deploy.replan import make_final_plan
+from bevel_tui.deploy.propose import list_failed_checks, make_partial_proposal
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.deploy.run.run_lifecycle import Run
@@ -18,7 +17,7 @@ from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.kube.client import ApiError
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import CheckStep
@@ -30,7 +29,7 @@ async def check_body(run: Run) -> bool:
     if opened is None:
         return False
     steps, cluster_errors = opened
-    refusals = await run.cancel.unless_stopped(network_state.check_state(run)) or []
+    refusals = await run.cancel.unless_stopped(list_failed_checks(run.proposal, run.clusters)) or []
     reach = run.backends.reach(run.network, run.options)
     by_id = {step.id: step for step in steps}
     ours = (step.id for step in steps if step.managed and step.cluster in run.clusters)
@@ -100,13 +99,11 @@ async def _check_unreadable_cluster(
 async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelError]]:
     """Return the check steps, and the errors of clusters that cannot be used. Raises BevelError."""
     errors = await run.open_usable({step.cluster for step in _check_steps(run) if step.managed})
-    try:
-        await make_final_plan(run)
-    except BevelError as error:
-        # A user who may only run probes need not be allowed to read the inventories. The addresses then come from the
-        # preset.
-        if error.code is not Code.ACCESS_DENIED and not errors:
-            raise
+    run.adopt(
+        await make_partial_proposal(
+            run.preset, run.clusters, run.command, run.options, run.backends, lacks_clusters=bool(errors)
+        )
+    )
     steps = _check_steps(run)
     run.started(steps)
     return steps, errors

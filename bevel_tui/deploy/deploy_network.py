@@ -17,28 +17,25 @@ from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.object_watches import Watcher
-from bevel_tui.clusters.state import interrupted_checks, inventory
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.state import interrupted_checks
 from bevel_tui.clusters.state.lease import delete_dead_lease
-from bevel_tui.clusters.state.removal_order import cluster_of
 from bevel_tui.deploy import gateways_first
 from bevel_tui.deploy.build_images import build_images
 from bevel_tui.deploy.compare.step_actions import decide_steps
-from bevel_tui.deploy.decide.decision import may_change
-from bevel_tui.deploy.dns.decide_auto_domains import find_undecided
+from bevel_tui.deploy.confirm import confirm_proposal
 from bevel_tui.deploy.execute_plan import execute_plan
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
 from bevel_tui.deploy.install.node_turns import wait_for_removals
-from bevel_tui.deploy.losses import record_keys
-from bevel_tui.deploy.losses.forget_clusters import list_forgotten_clusters
-from bevel_tui.deploy.prepare import judge_again, observe_clusters, prepare_run
+from bevel_tui.deploy.prepare import observe_clusters, prepare_run
 from bevel_tui.deploy.remove.destroy import Removal, found_releases
 from bevel_tui.deploy.remove.rollback import roll_back
 from bevel_tui.deploy.revoke_users import apply_revocations, begin_revocations
 from bevel_tui.deploy.run.network_leases import hold_leases
 from bevel_tui.deploy.run.network_records import (
+    FoundingRecord,
     are_facts_outdated,
     find_outdated_records,
-    refuse_changed_records,
     write_final_inventory,
     write_records,
 )
@@ -47,9 +44,13 @@ from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.deploy.run.workdir import workdir
-from bevel_tui.deploy.running import stages, volumes
-from bevel_tui.deploy.running.nodes import list_changed_releases
+from bevel_tui.deploy.running import founding_record, volumes
 from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.decide.auto_domains import find_undecided
+from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
+from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.step_effects import list_changed_releases
+from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import CheckStep, HandoffStep
@@ -72,6 +73,7 @@ async def deploy_body(run: Run) -> bool:
             return True
         dns_knowledge, effects = ctx.dns, ctx.effects
     await close_connections(run.clusters.values())
+    run.preset = run.network
     async with _prepare(run) as ctx:
         if ctx is None:
             gateways_first.skip_rest(run, Result("cancelled", "stopped"))
@@ -100,20 +102,23 @@ async def _deploy(run: Run, ctx: RunContext) -> None:
     repairs = await rerun_jobs_after_volume_loss.find_repairs(
         ctx, returning.lost if returning is not None else LostResults()
     )
-    changing_clusters = _find_changing_clusters(ctx, repairs) | set(run.history.revoking.values())
-    is_changing = bool(changing_clusters or run.history.removals.steps)
-    await record_keys.read_before_changes(run, is_changing=is_changing)
-    stages.begin_changes(run, is_changing=is_changing)
-    outdated_records = await find_outdated_records(run, ctx)
-    if not is_changing and not are_facts_outdated(run, outdated_records):
+    changing_clusters = _find_changing_clusters(ctx, repairs) | set(run.proposal.revoking.values())
+    is_changing = bool(changing_clusters or run.proposal.removals.steps)
+    record = await evaluate(
+        lambda running: founding_record.begin_record(run.proposal, running, is_changing=is_changing),
+        run.proposal.running,
+        run.clusters,
+    )
+    outdated_records = find_outdated_records(run.proposal, record, ctx.checks.pending_mark)
+    if not is_changing and not are_facts_outdated(run.proposal, outdated_records):
         outdated_records = {}
     changing_clusters |= outdated_records.keys()
-    if run.history.new_state is not None and run.history.new_state.stage == "begun":  # its end is recorded everywhere
+    if record.state is not None and record.state.stage == "begun":  # its end is recorded everywhere
         changing_clusters |= ctx.clusters.keys()
     unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
     await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
     if changing_clusters:
-        await _change_clusters(run, ctx, changing_clusters, outdated_records)
+        await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
     else:
         if ctx.checks.pending_clusters:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
@@ -124,21 +129,26 @@ async def _deploy(run: Run, ctx: RunContext) -> None:
 
 
 async def _change_clusters(
-    run: Run, ctx: RunContext, names: set[str], outdated_records: dict[str, list[dict[str, Any]]]
+    run: Run,
+    ctx: RunContext,
+    names: set[str],
+    record: FoundingRecord,
+    outdated_records: dict[str, list[dict[str, Any]]],
 ) -> None:
     """Hold the Leases of these clusters, record the network, carry out the plan, and check the result.
 
     The checks from inside count as pending until they have ended. Raises BevelError.
     """
     network = run.plan.network_name
-    former_inventories = {name: await inventory.read(ctx.clusters[name].client, network) for name in names}
+    former_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
     async with hold_leases(run, ctx.clusters, names) as taken_over:
-        await refuse_changed_records(run, names)
-        await judge_again(run, ctx)
+        await confirm_proposal(run, names)
         if taken_over:
-            ctx.decisions = await decide_steps(ctx, observe_clusters(run))
+            ctx.decisions = await decide_steps(ctx, observe_clusters(run.clusters))
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
-        await volumes.mark_before_changes(run, list_changed_releases(ctx) if run.planner else ())
+        await volumes.mark_before_changes(
+            run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
+        )
         marked_clusters = await _mark_pending(run, ctx, names)
         changing_steps = [
             step for step in run.plan.steps if step.id in ctx.decisions and may_change(ctx.decisions[step.id])
@@ -153,7 +163,7 @@ async def _change_clusters(
         finally:
             with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
                 await volumes.mark_after_changes(run, changing_steps)
-            await record_keys.write_after_changes(run, is_complete=is_complete)
+            await founding_record.write_after_changes(run, record, is_complete=is_complete)
         await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
         if run.control is not None and run.control.rollback:
             await roll_back(run, ctx, former_inventories)
@@ -165,7 +175,7 @@ async def _finish_revocations(run: Run) -> None:
     """Raises BevelError also after a stop, because the run has no failed step and would count as a success."""
     if not run.cancel.stopping.is_set():
         await run.cancel.unless_stopped(apply_revocations(run))
-    if run.cancel.stopping.is_set() and run.history.revoking and not (run.control and run.control.rollback):
+    if run.cancel.stopping.is_set() and run.proposal.revoking and not (run.control and run.control.rollback):
         code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
         raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
 
@@ -174,12 +184,12 @@ def _is_adoption(run: Run) -> bool:
     """Whether another program deployed the network, and no inventory shows yet that bevel-tui manages it."""
     if all(organization.state == "new" for organization in run.network.organizations):
         return False
-    return not all(stored.inventory for stored in run.history.config_maps.values())
+    return not all(stored.inventory for stored in run.proposal.running.records.values())
 
 
 def _report_network_changes(run: Run, ctx: RunContext, *, is_adoption: bool) -> None:
     """Notify the user of clusters that are given up, and of a network that another program deployed."""
-    for name, organizations in list_forgotten_clusters(run).items():
+    for name, organizations in list_forgotten_clusters(run.proposal).items():
         text = (
             f"The network continues without cluster {name} and {', '.join(organizations)}. Everything that is running "
             f"there is left in place."
@@ -239,17 +249,17 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
     if not removal_ids:
         await gateways_first.execute_rest(run, ctx)
         return
-    installed_releases = await found_releases(run, run.history.removals.steps)
-    removal = Removal(run, ctx.tools.driver, installed_releases, run.history.permit, kept=run.history.removals.kept)
-    needs = {step.id: tuple(need for need in step.needs if need in removal_ids) for step in run.history.removals.steps}
-    early_steps = tuple(step for step in run.history.removals.early if step.id in removal_ids)
+    installed_releases = await found_releases(run, run.proposal.removals.steps)
+    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, kept=run.proposal.removals.kept)
+    needs = {step.id: tuple(need for need in step.needs if need in removal_ids) for step in run.proposal.removals.steps}
+    early_steps = tuple(step for step in run.proposal.removals.early if step.id in removal_ids)
     if early_steps:
         await removal.carry_out(early_steps, needs)
         if not _has_succeeded(run):
             return
-        ctx.decisions = await decide_steps(ctx, observe_clusters(run))
+        ctx.decisions = await decide_steps(ctx, observe_clusters(run.clusters))
     await execute_plan(run, ctx)
-    late_steps = tuple(step for step in run.history.removals.late if step.id in removal_ids)
+    late_steps = tuple(step for step in run.proposal.removals.late if step.id in removal_ids)
     if not _has_succeeded(run, checks=False):
         return
     await wait_for_removals(run, ctx)

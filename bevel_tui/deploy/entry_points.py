@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
+from typing import Any, cast
 
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.options import RunOptions
@@ -15,14 +16,16 @@ from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.build_images import read_versions
 from bevel_tui.deploy.check import check_body
 from bevel_tui.deploy.deploy_network import deploy_body
+from bevel_tui.deploy.propose import make_command
 from bevel_tui.deploy.remove.destroy import destroy_body
-from bevel_tui.deploy.run.run_lifecycle import Command, Run
+from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.proposal import CommandName
 from bevel_tui.records.events import AnyEvent
 
 
 def run_of(
-    command: Command,
+    name: CommandName,
     network: Network,
     plan: PlanLike | None,
     options: RunOptions | None,
@@ -30,19 +33,12 @@ def run_of(
     parts: Backends | None = None,
     control: RunControl | None = None,
 ) -> Run:
-    """Return a new run. Without `plan`, the run makes its own from the state that the clusters have recorded.
-
-    Raises BevelError.
-    """
-    planner = None
-    if plan is None:
-        from bevel_tui.plan.build import build
-
-        if command == "deploy":
-            network = read_versions(network)
-        planner, plan = build, build(network)
+    """Return a new run. Without `plan`, it makes its own from what the clusters show. Raises BevelError."""
+    options = options or RunOptions()
+    if plan is None and name == "deploy":
+        network = read_versions(network)
     stop = control.cancel if control is not None else cancel or Cancellation()
-    return Run(command, network, plan, options or RunOptions(), stop, parts or Backends(), planner, control)
+    return Run(make_command(name, options, cast("Any", plan)), network, options, stop, parts or Backends(), control)
 
 
 async def deploy(

@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
-from bevel_tui.clusters.connect_clusters import close_connections
-from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.admission.review import find_obstacles
-from bevel_tui.deploy.entry_points import run_of
 from bevel_tui.deploy.permission_review import review_permissions
-from bevel_tui.deploy.prepare import compare_run
+from bevel_tui.deploy.prepare import compare_deployment
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.deploy.run.workdir import workdir
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import Answer
@@ -25,14 +20,8 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
     A cluster that cannot be asked is a warning, because the machine may be prepared before the clusters exist.
     """
     try:
-        run = run_of("deploy", network, None, options, Cancellation(), None)
-        watcher = Watcher()
-        try:
-            with workdir() as work:
-                return await _examine_run(await compare_run(run, watcher, work))
-        finally:
-            await watcher.close()
-            await close_connections(run.clusters.values())
+        async with compare_deployment(network, options) as ctx:
+            return await _examine_run(ctx)
     except BevelError as error:
         summary = " ".join((error.message, *error.details))
         if error.code is Code.ACCESS_DENIED:

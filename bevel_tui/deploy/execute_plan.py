@@ -5,13 +5,13 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Hashable, Mapping
 
-from bevel_tui.deploy.decide.decision import may_change
 from bevel_tui.deploy.install.node_turns import order_node_changes
 from bevel_tui.deploy.probe.cross_cluster_checks import cancel_early_checks
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.deploy.run_step import carry_out
+from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.early_start_conditions import collect_waits
 from bevel_tui.plan.ownership import acting_in, run_needs
 from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
@@ -40,7 +40,7 @@ async def execute_plan(run: Run, ctx: RunContext) -> None:
         step = progress.steps[task.id]
         with contextlib.ExitStack() as permits:
             for name in ctx.clusters.keys() & acting_in(step):
-                permits.enter_context(run.history.permit.use(step.id, ctx.clusters[name].context))
+                permits.enter_context(run.proposal.permit.use(step.id, ctx.clusters[name].context))
             return await carry_out(ctx, step, hold, task.budget, again=is_retry)
 
     try:
@@ -116,6 +116,8 @@ def _choose_budget(ctx: RunContext, step: Step, *, starts_early: bool) -> float 
     if not step.managed or (isinstance(step, HandoffStep) and step.crossing == "import"):
         return None  # another operator may take any time
     budget = ctx.options.budget(step.kind)
+    if budget is not None:
+        budget += getattr(step, "waits_up_to", 0)
     if budget is None or not isinstance(step, CheckStep) or not starts_early:
         return budget
     release_budget = ctx.options.budget("release")  # the check begins before the last releases have ended

@@ -1,7 +1,7 @@
 """First phase of a deployment whose host names contain the addresses of the gateways: only the gateways are installed.
 
 The preparation has checked the whole network before. When every gateway has an address, the network is planned again
-with its final names (`replan`).
+with its final names (`decide`).
 """
 
 from __future__ import annotations
@@ -15,8 +15,6 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.state import inventory
-from bevel_tui.deploy.decide.decision import may_change
-from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.deploy.execute_plan import execute_plan
 from bevel_tui.deploy.run.network_leases import hold_leases
 from bevel_tui.deploy.run.run_context import RunContext
@@ -24,6 +22,8 @@ from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import DONE, Result, Task, skip_for
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.save import dump_record
+from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import AddressStep, Step
@@ -35,9 +35,7 @@ def refuse_foreign_gateways(run: Run) -> None:
     foreign = [
         step.cluster
         for step in run.plan.steps
-        if isinstance(step, AddressStep)
-        and not step.managed
-        and step.cluster in decide_auto_domains.find_undecided(run.plan)
+        if isinstance(step, AddressStep) and not step.managed and step.cluster in auto_domains.find_undecided(run.plan)
     ]
     if foreign:
         raise BevelError(
@@ -50,7 +48,7 @@ def refuse_foreign_gateways(run: Run) -> None:
 async def install_gateways(run: Run, ctx: RunContext) -> bool:
     """Install the gateways whose addresses are missing. Return False if the run cannot continue. Raises BevelError."""
     whole_plan = run.plan
-    steps = _select_steps(whole_plan.steps, decide_auto_domains.find_undecided(whole_plan))
+    steps = _select_steps(whole_plan.steps, auto_domains.find_undecided(whole_plan))
     step_ids = {step.id for step in steps}
     ctx.decisions = {name: decision for name, decision in ctx.decisions.items() if name in step_ids}
     ctx.checks.final_steps = ()

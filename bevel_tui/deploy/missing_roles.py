@@ -9,16 +9,17 @@ from typing import Any
 import yaml
 
 from bevel_tui.clusters import probe_pod
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.backends import Backends
-from bevel_tui.deploy.decide.decision import Decision
+from bevel_tui.deploy.build_images import read_versions
 from bevel_tui.deploy.permission_review import CREATE_NAMESPACES, needed_permissions
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, NamespaceStep, ObjectRef, Step
 from bevel_tui.survey.permissions import Need, find_missing_rights, render_roles
 
@@ -46,20 +47,18 @@ async def find_missing_roles(
     deployment and all later commands, so the clusters' releases and Secrets are not read. They never include the
     creation of the namespaces. Raises BevelError if a cluster cannot be used.
     """
-    from bevel_tui.deploy.entry_points import run_of
-
-    run = run_of("deploy", network, None, options or RunOptions(journal=False), Cancellation(), parts)
+    options, backends = options or RunOptions(), parts or Backends()
     steps = [
         step
-        for step in run.plan.steps
+        for step in build(read_versions(network)).steps
         if step.managed and not (isinstance(step, HandoffStep) and step.crossing == "export")
     ]
     decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
     permissions = needed_permissions(steps, decisions)
+    clusters = await connect_all(network, permissions, options.kubeconfig, backends.connect)
     try:
-        await run.open(permissions)
         manifests: dict[str, str] = {}
-        for cluster, access in run.clusters.items():
+        for cluster, access in clusters.items():
             own_steps = [step for step in steps if step.cluster == cluster]
             needs = permissions[cluster] | set(_list_operating_rights(own_steps))
             place = probe_pod.place_in(network, cluster)
@@ -75,7 +74,7 @@ async def find_missing_roles(
                 raise cluster_error(access.client, error) from None
         return manifests
     finally:
-        await close_connections(run.clusters.values())
+        await close_connections(clusters.values())
 
 
 def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:

@@ -9,36 +9,32 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Literal
+from typing import Any, Literal, cast
 
-from bevel_tui.clusters.connect_clusters import close_connections
 from bevel_tui.clusters.interfaces import PlanLike
-from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.review import find_obstacles
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.compare.secret_variables import STAMP_VARIABLE
-from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.decision import Action, Decision, list_available_corrections, may_change
-from bevel_tui.deploy.decide.destructive_changes import begins_new_ledger, is_harmless
-from bevel_tui.deploy.decide.obsolete_releases import PREFIX
 from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
-from bevel_tui.deploy.losses.forget_clusters import list_forgotten_clusters
-from bevel_tui.deploy.prepare import compare_run
+from bevel_tui.deploy.prepare import compare_deployment
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.deploy.run.workdir import workdir
 from bevel_tui.helm.release_records import unpacked
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.corrections import AvailableCorrection
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
+from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
-from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, make_effect
+from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, Fact, make_effect
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
@@ -203,36 +199,30 @@ async def preview_deployment(
     Raises the same BevelErrors as a deployment before its first change, except for destructive changes without
     permission. These are in the result.
     """
-    from bevel_tui.deploy.entry_points import run_of
-
-    run = run_of("deploy", network, plan, options or RunOptions(journal=False), Cancellation(), parts)
-    watcher = Watcher()
-    try:
-        with workdir() as work:
-            ctx = await compare_run(run, watcher, work)
-            changes = tuple(await _list_changes(run, ctx))
-            notes, corrections = tuple(describe_maintenance(run.network)), list_available_corrections(ctx.decisions)
-            effects = tuple(effect for effect in run.history.effects if changes or effect.code == USER_STAYS)
-            return Preview(effects, changes, notes, corrections)
-    finally:
-        await watcher.close()
-        await close_connections(run.clusters.values())
+    async with compare_deployment(network, options or RunOptions(), parts, cast("Any", plan)) as ctx:
+        changes, warnings = await _list_changes(ctx)
+    effects = tuple(effect for effect in (*ctx.proposal.effects, *warnings) if changes or effect.code == USER_STAYS)
+    return Preview(
+        effects, tuple(changes), tuple(describe_maintenance(ctx.network)), list_available_corrections(ctx.decisions)
+    )
 
 
-async def _list_changes(run: Run, ctx: RunContext) -> list[Change]:
-    state_verdicts = [verdict for verdict in run.history.verdicts if verdict.is_about_state]
-    loss_gate.enforce(v for v in state_verdicts if v.change.kind in {"use-genesis", "use-unfinished"})
-    all_changes = [*map(_describe_verdict, state_verdicts), *_destructive_changes(run)]
+async def _list_changes(ctx: RunContext) -> tuple[list[Change], list[Effect]]:
+    """Return the changes, and the warnings about what the clusters may refuse."""
+    proposal = ctx.proposal
+    state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
+    loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished"})
+    all_changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
     all_changes += [
         Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")
         for missing in await external_dns_credentials.find(ctx)
     ]
-    refused_names = {verdict.change.organization for verdict in state_verdicts}
+    refused_names = {refusal.effect.organization for refusal in state_refusals}
     remedies = {
-        step: v.remedy for v in run.history.verdicts if v.change.kind == "replace-release" for step in v.change.steps
+        step: v.remedy for v in proposal.refusals if v.effect.action == "replace-release" for step in v.effect.steps
     }
     repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx, await rerun_jobs_after_volume_loss.find(ctx))
-    for step in run.plan.steps:
+    for step in proposal.plan.steps:
         decision = ctx.decisions.get(step.id)
         if step.organization in refused_names:
             continue
@@ -247,20 +237,20 @@ async def _list_changes(run: Run, ctx: RunContext) -> list[Change]:
             f"it no longer exists, and neither do its organizations ({', '.join(organizations)})",
             "remove",
         )
-        for name, organizations in list_forgotten_clusters(run).items()
+        for name, organizations in list_forgotten_clusters(proposal).items()
     ]
     all_changes += [
         Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack")
-        for name in run.history.revoking
+        for name in proposal.revoking
     ]
     obstacles = await find_obstacles(ctx)
-    run.history.effects += tuple(
+    warnings = [
         make_effect(each.code, each.cluster, str(each).rstrip("."), "warning")
         for each in obstacles
         if not each.is_certain
-    )
+    ]
     all_changes = _add_obstacles(all_changes, obstacles)
-    return all_changes + [_removal_change(run, step) for step in ctx.schedule.removals]
+    return all_changes + [_removal_change(proposal, step) for step in proposal.removed], warnings
 
 
 def _add_obstacles(changes: list[Change], obstacles: list[Obstacle]) -> list[Change]:
@@ -291,20 +281,22 @@ async def _describe_change(ctx: RunContext, step: Step, decision: Decision) -> C
     return Change(step.id, action, cause, group, differing_values)
 
 
-def _describe_verdict(verdict: loss_gate.Verdict) -> Change:
+def _describe_refusal(refusal: loss_gate.Refusal) -> Change:
     """Return a refusal that follows from the state of the network."""
-    change = verdict.change
-    place = f"{change.cluster}/{change.namespace}".rstrip("/")
-    return Change(place, "refuse", verdict.reason, "refuse", remedy=verdict.remedy, is_presumed=change.is_presumed)
+    effect = refusal.effect
+    place = f"{effect.cluster}/{effect.namespace}".rstrip("/")
+    return Change(
+        place, "refuse", refusal.reason, "refuse", remedy=refusal.remedy, is_presumed=Fact.PRESUMED in effect.facts
+    )
 
 
-def _destructive_changes(run: Run) -> list[Change]:
+def _destructive_changes(proposal: Proposal) -> list[Change]:
     """Return the changes of the preset that would destroy data."""
     destructive_changes = []
-    for effect in run.history.effects:
+    for effect in proposal.effects:
         if not effect.is_guarded:
             continue
-        is_allowed = effect.kind != "never" and effect.name in run.options.allow_destructive
+        is_allowed = effect.kind != "never" and effect.name in proposal.command.allowed
         action: Action = "update" if is_allowed else "refuse"
         group: Group = "change" if is_allowed else "refuse"
         differences = (Difference(effect.path, effect.before, effect.after),) if effect.path else ()
@@ -315,15 +307,11 @@ def _destructive_changes(run: Run) -> list[Change]:
     return destructive_changes
 
 
-def _removal_change(run: Run, step: Step) -> Change:
-    needs = next((verdict.change.permission for verdict in run.history.verdicts if step.id in verdict.change.steps), "")
-    if (
-        not is_harmless(step)
-        and begins_new_ledger(run.history.effects)
-        and GENESIS not in run.options.allow_destructive
-    ):
+def _removal_change(proposal: Proposal, step: Step) -> Change:
+    needs = next((refusal.effect.name for refusal in proposal.refusals if step.id in refusal.effect.steps), "")
+    if not is_harmless(step) and begins_new_ledger(proposal.effects) and GENESIS not in proposal.command.allowed:
         needs = GENESIS
-    cause = "it will be recreated" if step in run.history.removals.early else "no longer in the preset"
+    cause = "it will be recreated" if step in proposal.removals.early else "no longer in the preset"
     if needs or not is_harmless(step):
         cause += "; this deletes its volumes, keys and ledger data"
     return Change(step.id.removeprefix(PREFIX), "remove", cause, "remove", (), needs)

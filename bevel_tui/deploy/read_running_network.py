@@ -5,17 +5,21 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client, connect_each
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import recorded_state
-from bevel_tui.deploy.dns import decide_auto_domains
-from bevel_tui.deploy.entry_points import run_of
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.context_option import use_access_of
 from bevel_tui.network.defaults import is_resolved, resolve_defaults
+from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.running.past import recall_past
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 
@@ -27,18 +31,33 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
     """Return the Network with the domains that are decided in its clusters. Clusters that cannot be read decide nothing."""
     if not network.has_undecided_domains:
         return await _replace_example_domains(network, kubeconfig)
-    run = run_of("check", network, None, RunOptions(kubeconfig=kubeconfig, journal=False))
+    plan = build(network)
+
+    def decide_domains(running: Running) -> Network:
+        return auto_domains.decide_domains(network, plan, running, recall_past(network, running))
+
+    clusters, _ = await connect_each(network, _list_own_clusters(network), kubeconfig, connect_client)
     try:
-        with suppress(BevelError):
-            await run.open_usable(
-                {organization.cluster for organization in network.organizations if organization.managed}
-            )
-            stored = await recorded_state.read(network.name, run.clusters)
-            past = await recorded_state.recall_past(network, run.clusters, stored)
-            await decide_auto_domains.use_decided_domains(run, past)
+        return await evaluate(decide_domains, begin_observation(network, clusters), clusters) if clusters else network
+    except BevelError:
+        return network
     finally:
-        await close_connections(run.clusters.values())
-    return run.network
+        await close_connections(clusters.values())
+
+
+async def read_past(network: Network, options: RunOptions) -> Past | None:
+    """Connect to this operator's clusters and return the permanent facts of a network. Raises BevelError."""
+    clusters = await connect_all(network, _list_own_clusters(network), options.kubeconfig)
+    try:
+        return await evaluate(
+            lambda running: recall_past(network, running), begin_observation(network, clusters), clusters
+        )
+    finally:
+        await close_connections(clusters.values())
+
+
+def _list_own_clusters(network: Network) -> set[str]:
+    return {organization.cluster for organization in network.organizations if organization.managed}
 
 
 async def _replace_example_domains(network: Network, kubeconfig: str | None) -> Network:

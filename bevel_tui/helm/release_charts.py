@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from bevel_tui.helm import bevel_release
@@ -20,18 +19,9 @@ from bevel_tui.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
 from bevel_tui.records.chart_files import digest
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.located_chart import Located
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
-
-
-@dataclass(frozen=True, slots=True)
-class Located:
-    """Source of a release's chart. `digest` covers its content without handed-off files."""
-
-    digest: str
-    source: str
-    version: str
-    is_placeholder: bool = False
 
 
 class ReleaseCharts:

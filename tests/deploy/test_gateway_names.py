@@ -11,11 +11,11 @@ import pytest
 from bevel_tui import api
 from bevel_tui.api.running_network import decided_network
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.deploy.dns import decide_auto_domains
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.load import parse
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
+from bevel_tui.plan.decide import auto_domains
 from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
@@ -101,13 +101,13 @@ def test_names_are_checked_for_the_longest_address() -> None:
 )
 def test_unfit_address_of_a_gateway_is_refused(addresses: list[str], words: str) -> None:
     with pytest.raises(BevelError, match=words) as refused:
-        decide_auto_domains.choose_address("east", addresses)
+        auto_domains.choose_address("east", addresses)
     assert refused.value.code == "gateway-address"
     assert "clusters[].domain" in refused.value.remedy
 
 
 def test_gateway_with_both_families_is_named_by_ipv4() -> None:
-    assert decide_auto_domains.choose_address("east", ["2001:db8::1", "203.0.113.10"]) == "203.0.113.10"
+    assert auto_domains.choose_address("east", ["2001:db8::1", "203.0.113.10"]) == "203.0.113.10"
 
 
 async def run(events: Any) -> list[Any]:

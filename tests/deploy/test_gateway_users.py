@@ -9,7 +9,10 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.connect_clusters import connect_client
-from bevel_tui.deploy.losses.gateway_users import list_foreign_routes
+from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.plan.decide.gateway_users import list_foreign_routes
+from bevel_tui.plan.running.running import Running
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -39,8 +42,11 @@ async def test_only_foreign_ingresses_of_its_class_keep_haproxy(tmp_path: Path) 
             await client.create(make_ingress("by-field", "haproxy", {}))
             await client.create(make_ingress("of-the-ledger", "haproxy", own_marks))
             await client.create(make_ingress("of-another-gateway", "nginx", {}))
-            routes = await list_foreign_routes(client, gateway, steps, ())
+            clusters = {gateway[0].cluster: Access("east", "east", None, client)}
+            routes = await evaluate(lambda now: list_foreign_routes(now, gateway, steps, ()), Running(""), clusters)
             assert routes == ("Ingress default/by-annotation", "Ingress default/by-field")
-            assert not await list_foreign_routes(client, gateway, steps, {"default"})
+            assert not await evaluate(
+                lambda now: list_foreign_routes(now, gateway, steps, {"default"}), Running(""), clusters
+            )
         finally:
             await client.close()

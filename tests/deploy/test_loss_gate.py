@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.state.fingerprints import contradicts, take_fingerprint
-from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
-from bevel_tui.deploy.decide.loss_gate import TABLE, Cost, Row, Verdict, issue_permit, judge, make_refusal
+from bevel_tui.plan.decide.loss_gate import TABLE, Cost, Refusal, Row, issue_permit, judge, make_error
+from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import KeysStep
 
@@ -19,27 +19,27 @@ BETA = frozenset({"beta"})
 @pytest.mark.parametrize(
     ("kind", "facts", "allowed", "outcome"),
     [
-        ("delete-data", {"consents": BETA, "permission": "beta"}, (), "refuse"),
-        ("delete-data", {"consents": BETA, "permission": "beta"}, ("alpha",), "refuse"),
-        ("delete-data", {"consents": BETA, "permission": "beta"}, ("beta",), None),
+        ("delete-data", {"consents": BETA, "name": "beta"}, (), "refuse"),
+        ("delete-data", {"consents": BETA, "name": "beta"}, ("alpha",), "refuse"),
+        ("delete-data", {"consents": BETA, "name": "beta"}, ("beta",), None),
         ("delete-data", {"owner": "prod"}, (), "keep"),
         ("use-data", {"consents": BETA}, (), None),
         ("use-data", {"consents": BETA, "owner": "prod"}, ("beta",), "refuse"),
-        ("use-data", {"consents": BETA, "contradicts_records": True}, (), "refuse"),
-        ("use-data", {"consents": BETA, "contradicts_records": True}, ("beta",), None),
+        ("use-data", {"consents": BETA, "facts": Fact.CONTRADICTS_RECORDS}, (), "refuse"),
+        ("use-data", {"consents": BETA, "facts": Fact.CONTRADICTS_RECORDS}, ("beta",), None),
         ("remove-shared", {}, (), None),
         ("remove-shared", {"users": ("Mapping shop/shop",)}, (), "keep"),
-        ("remove-shared", {"is_in_ledger": True}, (), "keep"),
+        ("remove-shared", {"facts": Fact.IN_LEDGER}, (), "keep"),
         ("remove-shared", {"owner": "prod"}, (), "share"),
         ("reinstall", {"users": ("Mapping shop/shop",)}, (), "refuse"),
-        ("create-keys", {"consents": BETA, "permission": "beta"}, ("genesis",), "refuse"),
-        ("create-keys", {"consents": BETA, "permission": "beta"}, ("beta",), None),
+        ("create-keys", {"consents": BETA, "name": "beta"}, ("genesis",), "refuse"),
+        ("create-keys", {"consents": BETA, "name": "beta"}, ("beta",), None),
         ("restore", {}, (), None),
         ("restore", {"owner": "prod"}, (), "refuse"),
     ],
 )
 def test_facts_and_consent_decide_a_change(kind: Any, facts: Any, allowed: Any, outcome: str | None) -> None:
-    verdicts = judge([IrreversibleChange(kind=kind, subject="east/beta-bes", **facts)], allowed)
+    verdicts = judge([Effect(action=kind, subject="east/beta-bes", **facts)], allowed)
     assert [verdict.row.outcome for verdict in verdicts] == ([outcome] if outcome else [])
 
 
@@ -49,22 +49,22 @@ def test_every_refusal_begins_with_a_way_without_loss(row: Row) -> None:
         ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
         "{x}",
     )
-    verdict = Verdict(IrreversibleChange(kind=row.kind, subject="{s}", permission="beta", words=words), row)
-    first, refusal = verdict.list_ways_out()[0], make_refusal([verdict])
+    verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words), row)
+    first, refusal = verdict.list_ways_out()[0], make_error([verdict])
     assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.text
     assert refusal is not None and str(refusal.remedy).startswith(first.text)
 
 
 def test_a_permit_covers_only_listed_steps_without_a_verdict() -> None:
     changes = [
-        IrreversibleChange(kind="remove-shared", steps=("node", "gateway", "kept")),
-        IrreversibleChange(kind="delete-data", steps=("node", "gateway", "kept")),
-        IrreversibleChange(kind="remove-shared", steps=("gateway",), users=("Mapping shop/shop",)),
-        IrreversibleChange(kind="delete-data", steps=("kept",), owner="prod"),
+        Effect(action="remove-shared", steps=("node", "gateway", "kept")),
+        Effect(action="delete-data", steps=("node", "gateway", "kept")),
+        Effect(action="remove-shared", steps=("gateway",), users=("Mapping shop/shop",)),
+        Effect(action="delete-data", steps=("kept",), owner="prod"),
     ]
     assert issue_permit(changes).grants == {("uninstall", "node"), ("delete", "node"), ("uninstall", "kept")}
     with pytest.raises(BevelError):
-        issue_permit([*changes, IrreversibleChange(kind="delete-data", consents=BETA, permission="beta")])
+        issue_permit([*changes, Effect(action="delete-data", consents=BETA, name="beta")])
 
 
 def secret(name: str, **values: str) -> dict[str, Any]:

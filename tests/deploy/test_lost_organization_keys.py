@@ -2,32 +2,33 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
-from bevel_tui.deploy.decide.loss_gate import judge, make_refusal
-from bevel_tui.deploy.losses.lost_organization_keys import find, find_unrecorded, mark_listed
+from bevel_tui.clusters.observe import observe
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
-from bevel_tui.records.effects import GENESIS
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.loss_gate import judge, make_error
+from bevel_tui.plan.decide.lost_keys import mark_listed
+from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import ReleaseStep
 from tests.deploy.conftest import MemoryCluster
 from tests.network.documents import INDY, change, network
 
 
-def lost(kind: Any = "create-keys", **facts: Any) -> IrreversibleChange:
+def lost(kind: Any = "create-keys", **facts: Any) -> Effect:
     words = dict.fromkeys(("network", "context", "lack", "secret", "release", "effect"), "x")
-    return IrreversibleChange(kind=kind, words=words, **{"organization": "beta", "permission": "beta", **facts})
+    return Effect(action=kind, words=words, **{"organization": "beta", "name": "beta", **facts})
 
 
 def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
-    field = IrreversibleChange(kind="set-field", subject="chain_id", permission=GENESIS)
-    refusal = make_refusal(judge([field, lost(), lost(organization="gamma", permission="gamma")]))
+    field = Effect(action="set-field", subject="chain_id", name=GENESIS)
+    refusal = make_error(judge([field, lost(), lost(organization="gamma", name="gamma")]))
     assert refusal is not None and len(refusal.details) == 3
     remedy = str(refusal.remedy)
     ways = [
@@ -42,24 +43,24 @@ def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
     ("loss", "way_on"),
     [
         (lost(), "--allow-destructive beta"),
-        (lost(lacks_records=True), "If it is new or no backup exists, remove beta from the preset"),
-        (lost(is_name_taken=True), "Set a different `subject` for beta"),
-        (lost(is_in_ledger=True), "remove beta from the preset, deploy, and add it again"),
-        (lost(is_in_vault=True, is_in_ledger=True), "still in Vault"),
-        (lost("replace-key", permission="member-1"), "--allow-destructive member-1"),
-        (lost("replace-key", permission=GENESIS), "that node cannot start again"),
-        (lost("replace-key", permission=GENESIS, is_listed=True), "Then give beta a different `name` in the preset"),
-        (lost("replace-key", is_in_ledger=True), "remove beta from the preset, deploy, and add it again"),
+        (lost(facts=Fact.LACKS_RECORDS), "If it is new or no backup exists, remove beta from the preset"),
+        (lost(facts=Fact.NAME_TAKEN), "Set a different `subject` for beta"),
+        (lost(facts=Fact.IN_LEDGER), "remove beta from the preset, deploy, and add it again"),
+        (lost(facts=Fact.IN_VAULT | Fact.IN_LEDGER), "still in Vault"),
+        (lost("replace-key", name="member-1"), "--allow-destructive member-1"),
+        (lost("replace-key", name=GENESIS), "that node cannot start again"),
+        (lost("replace-key", name=GENESIS, facts=Fact.LISTED), "Then give beta a different `name` in the preset"),
+        (lost("replace-key", facts=Fact.IN_LEDGER), "remove beta from the preset, deploy, and add it again"),
     ],
 )
-def test_the_backup_is_named_before_the_loss(loss: IrreversibleChange, way_on: str) -> None:
+def test_the_backup_is_named_before_the_loss(loss: Effect, way_on: str) -> None:
     (verdict,) = judge([loss])
     assert verdict.remedy.index("bevel-tui restore") < verdict.remedy.index(way_on)
 
 
 @pytest.mark.parametrize("holder", ["", "member-1"])
 def test_no_new_ledger_is_offered_beside_a_known_one(holder: str) -> None:
-    (verdict,) = judge([lost("begin-ledger", permission=GENESIS, holder=holder)])
+    (verdict,) = judge([lost("begin-ledger", name=GENESIS, holder=holder)])
     assert ("--allow-destructive genesis" in verdict.remedy) == (not holder)
 
 
@@ -81,7 +82,7 @@ POOL = change(
     ],
 )
 def test_a_lost_steward_returns_under_another_name(lost_names: list[str], way_on: str) -> None:
-    losses = [lost(organization=name, permission=GENESIS) for name in lost_names]
+    losses = [lost(organization=name, name=GENESIS) for name in lost_names]
     remedies = [verdict.remedy for verdict in judge(mark_listed(losses, Past.of(network(POOL)), network(POOL)))]
     assert all(way_on in remedy for remedy in remedies)
     assert all("no other node may fail" in remedy for remedy in remedies) == (len(lost_names) == 1)
@@ -112,14 +113,10 @@ async def test_organizations_that_others_need_are_missing_without_records(
                 {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": "helm.sh/release.v1"}
             )
     access = {
-        name: SimpleNamespace(client=cluster, context=cluster.context, kubeconfig=None)
+        name: SimpleNamespace(client=cluster, context=cluster.context, kubeconfig=None, simulation=None)
         for name, cluster in clusters.items()
     }
-    history = SimpleNamespace(config_maps={})
-    options = SimpleNamespace(allow_destructive=())
-    run = SimpleNamespace(network=wanted, plan=plan, clusters=access, history=history, options=options)
-    assert await find_unrecorded(run) == unrecorded
-    past = replace(Past.of(wanted), created=frozenset(unrecorded))
-    losses = await find(run, past, plan.steps)
+    command = Command("check")
+    losses = decide(wanted, await observe(wanted, access, command), command).losses
     assert {loss.organization for loss in losses} == unrecorded
-    assert all(loss.lacks_records == (loss.organization == "carrier") for loss in losses)
+    assert all((Fact.LACKS_RECORDS in loss.facts) == (loss.organization == "carrier") for loss in losses)

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from bevel_tui.deploy.losses.mounted_objects import find_mounted
+from bevel_tui.plan.running.mounted_objects import find_mounted
 from bevel_tui.records.steps import ObjectRef, Produced
-from tests.deploy.conftest import MemoryCluster
 
 KEYS = Produced(ObjectRef("v1", "Secret", "node-keys", "ns"), ("nodekey", "nodekey.pub"), ("nodekey",))
 
@@ -37,21 +35,18 @@ def pod(state: str, volume: dict[str, Any], mount: dict[str, Any]) -> dict[str, 
         ("terminated", {}, {}, None),
     ],
 )
-async def test_all_private_keys_must_be_in_a_running_container(
+def test_all_private_keys_must_be_in_a_running_container(
     state: str, volume: dict[str, Any], mount: dict[str, Any], paths: dict[str, str] | None
 ) -> None:
-    cluster = MemoryCluster("east")
-    cluster.put(pod(state, volume, mount))
-    access: Any = SimpleNamespace(name="east", client=cluster)
-    mounted = await find_mounted(access, KEYS)
+    mounted = find_mounted("east", [pod(state, volume, mount)], KEYS)
     assert (mounted and dict(mounted.paths)) == paths
 
 
 @pytest.mark.parametrize("is_kept", [True, False])
-async def test_a_config_map_is_recovered_if_it_is_ledger_data(is_kept: bool) -> None:
-    cluster, node = MemoryCluster("east"), pod("running", {}, {})
+def test_a_config_map_is_recovered_if_it_is_ledger_data(is_kept: bool) -> None:
+    node = pod("running", {}, {})
     node["spec"]["volumes"] = [{"name": "keys", "configMap": {"name": "peers"}}]
-    cluster.put(node)
-    access: Any = SimpleNamespace(name="east", client=cluster)
-    mounted = await find_mounted(access, Produced(ObjectRef("v1", "ConfigMap", "peers", "ns"), ("list",), keep=is_kept))
+    mounted = find_mounted(
+        "east", [node], Produced(ObjectRef("v1", "ConfigMap", "peers", "ns"), ("list",), keep=is_kept)
+    )
     assert (mounted and dict(mounted.paths)) == ({"list": "/keys/list"} if is_kept else None)

@@ -7,19 +7,20 @@ import errno
 import itertools
 import json
 from dataclasses import replace
-from types import SimpleNamespace
 from typing import Any
 
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui import locations
+from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.labels import DIGEST
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.deploy.losses.lost_organization_keys import is_deployed
 from bevel_tui.helm.driver import Outcome
 from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.decide.lost_keys import is_deployed
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
@@ -304,15 +305,14 @@ async def test_silent_cluster_before_the_first_change_gives_exit_code_3(
     world: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     east = world.clusters["east"]
-    requests, get = itertools.count(), east.get
+    get = east.get
 
-    async def get_once(ref: ObjectRef) -> Any:
-        """The inventory is read once for the plan, then once more before the first change."""
-        if ref == inventory.ref(world.plan.network_name) and next(requests):
+    async def fail_for_inventory(ref: ObjectRef) -> Any:
+        if ref == inventory.ref(world.plan.network_name):
             raise ApiError(0, "Unreachable", "127.0.0.1:6443: Connection refused")
         return await get(ref)
 
-    monkeypatch.setattr(east, "get", get_once)
+    monkeypatch.setattr(east, "get", fail_for_inventory)
     events = await world.run()
     assert (events[-1].outcome, events[-1].exit_code) == ("unusable", 3)
     assert events[-1].error == "The cluster in context 'east' cannot be used: 127.0.0.1:6443: Connection refused"
@@ -458,12 +458,12 @@ async def test_missing_records_are_written_again_without_other_changes(world: An
 
 async def test_a_network_counts_as_deployed_with_all_its_releases(world: Any) -> None:
     await world.run()
-    clusters = {name: SimpleNamespace(client=cluster) for name, cluster in world.clusters.items()}
-    run = SimpleNamespace(clusters=clusters)
-    assert await is_deployed(run, world.plan.steps)
+    clusters = {name: Access(name, name, None, cluster) for name, cluster in world.clusters.items()}
+    empty = begin_observation(world.network, clusters)
+    assert await evaluate(lambda running: is_deployed(running, world.plan.steps), empty, clusters)
     record = next(key for key in world.clusters["east"].objects if key[3].startswith("sh.helm.release.v1.validator-1."))
     world.clusters["east"].remove(*record)
-    assert not await is_deployed(run, world.plan.steps)
+    assert not await evaluate(lambda running: is_deployed(running, world.plan.steps), empty, clusters)
 
 
 async def test_releases_of_one_lane_never_overlap(world: Any) -> None:

@@ -8,14 +8,11 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.connect_clusters import close_connections
-from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy import entry_points
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.decide.decision import list_available_corrections
-from bevel_tui.deploy.prepare import compare_run
+from bevel_tui.deploy.prepare import compare_deployment
 from bevel_tui.helm.release_charts import ReleaseCharts
 from bevel_tui.network.model import ChartSource, Network
 from bevel_tui.plan.graph import Plan
@@ -63,12 +60,8 @@ class Operator:
 
     async def list_offered(self, step):
         plan, options, parts = self.describe_run(step)
-        run, watcher = entry_points.run_of("deploy", self.network, plan, options, Cancellation(), parts), Watcher()
-        try:
-            decisions = (await compare_run(run, watcher, self.folder)).decisions
-        finally:
-            await watcher.close()
-            await close_connections(run.clusters.values())
+        async with compare_deployment(self.network, options, parts, plan) as ctx:
+            decisions = ctx.decisions
         assert not decisions[step.id].changes
         return [correction.name for correction in list_available_corrections(decisions)]
 

@@ -12,7 +12,6 @@ import json
 
 import pytest
 
-from bevel_tui.deploy.decide.destructive_changes import list_preset_changes
 from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
@@ -21,6 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_record
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.unapplied_changes import UNAPPLIED, list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.registry import PLATFORMS
@@ -61,7 +61,9 @@ def judge(past, former_steps, wanted, effects):
     except BevelError as error:
         return list(error.details), ()
     removed = find_removal_steps(former_steps, steps, anew=set()).steps
-    return [each.subject for each in list_preset_changes(effects, removed)], steps
+    return [str(each) for each in effects if each.is_guarded] + [
+        step.id for step in removed if not is_harmless(step)
+    ], steps
 
 
 def through_records(past):

@@ -8,7 +8,7 @@ text says whether the first deployment's transaction is pending, too.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from contextlib import suppress
 
 from bevel_tui.clusters.connected_cluster import Access
@@ -19,20 +19,6 @@ from bevel_tui.kube.client import ApiError
 #: maximum number of attempts to change an annotation if other clients change the object too
 _TRIES = 3
 AGAIN = "The last run stopped before the in-cluster checks. This run performs those checks, even though it changes nothing else."
-
-
-async def read_marks(clusters: Mapping[str, Access], network: str) -> dict[str, str]:
-    """Return the text of the mark (`inventory.MATRIX`, `inventory.TRANSACTION`) for each cluster whose inventory has one. A
-    cluster that does not respond counts as unmarked."""
-
-    async def pending(access: Access) -> str | None:
-        with suppress(ApiError):
-            return _annotations_of(await access.client.get(inventory.ref(network))).get(inventory.OWED)
-        return None
-
-    names = list(clusters)
-    mark_texts = await gather_all(pending(clusters[name]) for name in names)
-    return {name: text for name, text in zip(names, mark_texts, strict=True) if text is not None}
 
 
 async def add_marks(accesses: Iterable[Access], network: str, what: str) -> None:

@@ -24,7 +24,7 @@ from bevel_tui.plan.running.stored_records import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, RESTORED, network_labels, object_name
-from bevel_tui.records.objects import get_mutable
+from bevel_tui.records.objects import Object, get_mutable
 from bevel_tui.records.steps import ObjectRef
 
 #: maximum seconds to wait for the deletion of bevel-tui's namespace
@@ -70,7 +70,7 @@ async def write(client: Cluster, wanted: dict[str, Any]) -> bool:
     return True
 
 
-def is_current(record: dict[str, Any] | None, data: dict[str, str]) -> bool:
+def is_current(record: Object | None, data: dict[str, str]) -> bool:
     """Whether a ConfigMap has this data. A record from a backup is not current, even if its data is equal."""
     return record is not None and record.get("data") == data and not read_backup_time(record)
 

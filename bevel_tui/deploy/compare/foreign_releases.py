@@ -13,18 +13,18 @@ from dataclasses import replace
 from typing import Any
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.labels import is_ours
 from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
 from bevel_tui.deploy.decide.gitops_releases import WORKLOADS, program_of, release_of
-from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
-from bevel_tui.deploy.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.gateways.running import RunningGateway, running_gateways
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import is_ours
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -138,7 +138,7 @@ async def defer_to_gitops(observed: CachedCluster, step: ReleaseStep, repair: Re
     return Repair("refuse", f"{program} applies it: make this change in the Git repository that {program} syncs from")
 
 
-def list_replacements(ctx: RunContext) -> list[IrreversibleChange]:
+def list_replacements(ctx: RunContext) -> list[Effect]:
     """Return the releases of other programs that the deployment would have to change."""
     changes = []
     for name, decided in ctx.decisions.items():
@@ -151,24 +151,8 @@ def list_replacements(ctx: RunContext) -> list[IrreversibleChange]:
         ):
             permission = full_name(step) if decided.repair is not None and decided.repair.replaceable else ""
             subject = f"{full_name(step)}: {decided.cause}"
-            changes.append(
-                IrreversibleChange(kind="replace-release", subject=subject, steps=(name,), permission=permission)
-            )
+            changes.append(Effect(action="replace-release", subject=subject, steps=(name,), name=permission))
     return changes
-
-
-def is_removable(step: ReleaseStep, records: Sequence[Record], owner: str, *, adopted: bool, applied: bool) -> bool:
-    """Whether a removal of the network may uninstall a release with these records, the oldest first.
-
-    `owner` is the network in the label of its newest record, if that network still exists. `adopted` means that
-    bevel-tui manages the release after `adopt`, `applied` that the network's inventory contains it.
-    """
-    newest = records[-1]
-    if step.origin == "ledger":
-        return adopted or newest.network == owner
-    # another program may have installed a gateway that bevel-tui upgraded later; versions before 0.2 set no label
-    installed = records[0].network is not None and not newest.taken_over
-    return installed and newest.network is not None and (newest.network == owner or applied)
 
 
 # ---------------------------------------------------------------- what exists

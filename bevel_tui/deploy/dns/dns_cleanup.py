@@ -15,10 +15,12 @@ from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.dns import external_dns
+from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
+from bevel_tui.plan.decide.removals import find_gateway
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
@@ -31,11 +33,9 @@ BLIND = 75.0
 ROUND = 3.0
 
 
-async def has_dns_records(run: Run, step: DnsStep, access: Access) -> bool:
+async def has_dns_records(reach: Reach, step: DnsStep, gateway: AddressStep | None, access: Access) -> bool:
     """Whether there are records to remove. If the name server cannot be queried, returns True. Raises ApiError."""
-    reach = run.backends.reach(run.network, run.options)
     if step.update is None:
-        gateway = _find_gateway(run, step)
         if gateway is None:
             return False
         service = await access.client.get(gateway.annotated_service)
@@ -51,15 +51,9 @@ async def has_dns_records(run: Run, step: DnsStep, access: Access) -> bool:
         return True
 
 
-def _find_gateway(run: Run, step: DnsStep) -> AddressStep | None:
-    """Return the step of the gateway to which the domain leads."""
-    steps = (*run.plan.steps, *run.history.former_steps)
-    return next((s for s in steps if isinstance(s, AddressStep) and s.cluster == step.cluster), None)
-
-
 async def withdraw_records(run: Run, step: DnsStep, access: Access, cancel: Cancellation) -> Result:
     """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
-    gateway = _find_gateway(run, step)
+    gateway = find_gateway(run.proposal, step.cluster)
     service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     if step.update is None:
@@ -92,7 +86,7 @@ async def _remove_by_external_dns(
     has_changed, obstacle = False, None
     try:
         has_changed = ref is not None and await external_dns.unannounce(access, step, ref)
-        obstacle = await external_dns.find_obstacle(access, step.domain)
+        obstacle = await external_dns.find_obstacle(access, step.domain, ref)
     except ApiError as error:
         if error.status != 403 or ref is None:
             raise

@@ -16,14 +16,13 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error, check_bundle, declared_private, explain_misfit
 from bevel_tui.deploy.backends import Backends
-from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import GENESIS
+from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import HandoffStep, Step
 
 
@@ -131,19 +130,17 @@ def _is_ipv4(text: str) -> bool:
     return True
 
 
-def compare_genesis(
-    network: Network, bundle: Bundle, received: received_bundles.ReceivedContent
-) -> list[IrreversibleChange]:
+def compare_genesis(network: Network, bundle: Bundle, received: received_bundles.ReceivedContent) -> list[Effect]:
     """Return the import of each genesis that was imported before. Its digest is the fingerprint of the bundle's ledger."""
     record = platform(network.platform.type)
     genesis_names = {f"{record.name}-genesis", *record.genesis_objects(network)}
     return [
-        IrreversibleChange(
-            kind="import-bundle",
+        Effect(
+            action="import-bundle",
             subject=f"{item.source.kind} {item.source.name}",
             consents=frozenset({GENESIS}),
-            permission=GENESIS,
-            has_other_content=item.sha256 != received.items[item.handoff][1].sha256,
+            name=GENESIS,
+            facts=Fact.NONE if item.sha256 == received.items[item.handoff][1].sha256 else Fact.OTHER_CONTENT,
         )
         for item in bundle.items
         if item.source.name in genesis_names and item.handoff in received.items

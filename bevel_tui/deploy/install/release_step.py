@@ -9,10 +9,8 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.volume_claims import has_existing_data
-from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.decision import Decision
-from bevel_tui.deploy.decide.repair_table import TABLE, hooks_of
 from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
 from bevel_tui.deploy.install.node_turns import wait_for_turn
@@ -22,9 +20,11 @@ from bevel_tui.deploy.install.returning_validators import take_ledger
 from bevel_tui.deploy.install.terminating_objects import wait_for_deleted_objects
 from bevel_tui.deploy.install.wait_for_return import wait_for_return
 from bevel_tui.deploy.install.wait_until_ready import ReleaseWait
-from bevel_tui.deploy.losses import gateway_users
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Hold, Result
+from bevel_tui.plan.decide import gateway_users, loss_gate
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
 from bevel_tui.records.shell import helm
 from bevel_tui.records.steps import ReleaseStep
 
@@ -91,7 +91,12 @@ async def _install(
     access, changes = ctx.access(step), []
     if decision.repair is not None and decision.repair.uninstall:
         steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]
-        changes.append(await gateway_users.describe_reinstallation(access.client, step, steps))
+        now = begin_observation(ctx.network, ctx.clusters)
+        changes.append(
+            await evaluate(
+                lambda running: gateway_users.describe_reinstallation(running, step, steps), now, ctx.clusters
+            )
+        )
     with loss_gate.issue_permit(changes).use(step.id, access.context, step.namespace):
         return await apply_release(ctx, step, decision, waiting, hook_timeout)
 

@@ -14,16 +14,20 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bevel_tui.clusters.node_roles import list_consensus_sets
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
-from bevel_tui.deploy.losses import lost_volumes, mounted_objects
+from bevel_tui.deploy.install.forgotten_ledgers import find_forgotten_ledgers
+from bevel_tui.deploy.losses import mounted_objects
 from bevel_tui.deploy.losses.derived_objects import create_derived_objects
+from bevel_tui.deploy.losses.lost_volumes import read_newest_blocks
 from bevel_tui.deploy.probe.check_step import choose_retry_time
 from bevel_tui.deploy.run.returning_nodes import ReturningValidators
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide import lost_volumes
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import GENESIS
+from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.shell import kubectl
@@ -39,25 +43,35 @@ _UNKNOWN = (
 )
 
 
-async def find(run: Run, ctx: RunContext) -> ReturningValidators | None:
-    """Find the validators that would begin a new ledger although other nodes have the old one. Raises ApiError."""
+async def find(ctx: RunContext) -> tuple[ReturningValidators | None, list[Effect]]:
+    """Find the nodes that return without their ledger, and the effect if they would begin a new one. Raises ApiError."""
     _accept_lost_keys(ctx)
     lost = await rerun_jobs_after_volume_loss.find(ctx)
-    forgotten = await reset_raft_leader.find(run, ctx, lost.emptied)
+    forgotten, new_ledgers = await find_forgotten_ledgers(ctx, lost.emptied)
     if forgotten is not None or lost.jobs:
-        return ReturningValidators(0, (), {}, forgotten, lost)
-    majority = platform(run.network.platform.type).checks().majority
-    if majority is None or run.history.former_state is None or GENESIS in run.options.allow_destructive:
+        return ReturningValidators(0, (), {}, forgotten, lost), new_ledgers
+    return await _order_validators(ctx), new_ledgers
+
+
+async def _order_validators(ctx: RunContext) -> ReturningValidators | None:
+    """Group the validators that would begin a new ledger although other nodes have the old one."""
+    proposal = ctx.proposal
+    majority = platform(ctx.network.platform.type).checks().majority
+    if majority is None or proposal.former_state is None or GENESIS in ctx.options.allow_destructive:
         return None
-    enough = majority(run.history.former_state.applied)
+    enough = majority(proposal.former_state.applied)
     nodes = lost_volumes.list_reachable_nodes(ctx.network, ctx.plan.steps)
-    validator_ids = lost_volumes.list_founder_validators(run.history.former_state.applied)
+    validator_ids = lost_volumes.list_founder_validators(proposal.former_state.applied)
     validators = [step for step in nodes if step.id in validator_ids and step.managed]
     absent = [step for step in validators if _will_install(ctx, step)]
     other_nodes = [
         step for step in nodes if step not in absent and (not step.managed or ctx.decisions[step.id].records)
     ]
-    if not absent or not other_nodes or not await lost_volumes.has_same_genesis(run, absent[0], other_nodes):
+
+    def has_same_genesis(running: Running) -> bool:
+        return lost_volumes.has_same_genesis(replace(proposal, running=running), absent[0], other_nodes)
+
+    if not absent or not other_nodes or not await evaluate(has_same_genesis, proposal.running, ctx.clusters):
         return None
     newest = await _read_newest_blocks(ctx, other_nodes)
     if not newest and len(absent) >= enough and any(step.cluster != absent[0].cluster for step in other_nodes):
@@ -147,7 +161,7 @@ def _no_blocks_result(ctx: RunContext, returning: ReturningValidators, late: lis
 
 
 async def _read_newest_blocks(ctx: RunContext, nodes: Iterable[ReleaseStep]) -> dict[str, int]:
-    return await lost_volumes.read_newest_blocks(ctx.tools.reach, ctx.network, ctx.plan.steps, ctx.clusters, nodes)
+    return await read_newest_blocks(ctx.tools.reach, ctx.network, ctx.plan.steps, ctx.clusters, nodes)
 
 
 def _will_install(ctx: RunContext, step: ReleaseStep) -> bool:

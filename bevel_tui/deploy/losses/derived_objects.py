@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.deploy.run.run_context import RunContext
+from bevel_tui.plan.running.mounted_objects import read_secret_data
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
@@ -55,16 +56,6 @@ async def find_derived_objects(access: Access, platform_name: str, step: Release
                 continue
             derived_objects.append(DerivedObject(ref, data, f"Secret {source}"))
     return derived_objects
-
-
-def read_secret_data(secrets: Iterable[Mapping[str, Any]]) -> dict[str, dict[str, bytes]]:
-    """Return the data of Secrets by their names."""
-    return {
-        str(secret["metadata"]["name"]): {
-            key: base64.b64decode(text) for key, text in (secret.get("data") or {}).items()
-        }
-        for secret in secrets
-    }
 
 
 async def create_derived_objects(ctx: RunContext, step: ReleaseStep) -> None:

@@ -7,8 +7,6 @@ After the deletion of such an object, the kubelet leaves its files in running po
 from __future__ import annotations
 
 import base64
-from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
@@ -16,69 +14,19 @@ from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.exec_streams import CommandFailed
+from bevel_tui.plan.running.mounted_objects import MountedObject, find_mounted, list_necessary_keys
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.objects import Object, get_status
 from bevel_tui.records.shell import kubectl
-from bevel_tui.records.steps import ObjectRef, Produced, ReleaseStep
-
-
-@dataclass(frozen=True, slots=True)
-class MountedObject:
-    """A deleted object, and a container that still has it. `paths` are the files of its data keys."""
-
-    cluster: str
-    ref: ObjectRef
-    pod: str
-    container: str
-    paths: Mapping[str, str]
-    necessary_keys: Collection[str]
-
-
-def _list_necessary_keys(product: Produced) -> Collection[str]:
-    """The data keys without which a copy is useless. Empty if the object is not recovered."""
-    if product.ref.kind == "Secret":
-        return product.private
-    return product.keys if product.ref.kind == "ConfigMap" and product.keep else ()
-
-
-async def find_mounted(access: Access, product: Produced) -> MountedObject | None:
-    """Find a running container that mounts all necessary keys of a deleted object. Raises ApiError."""
-    necessary_keys = _list_necessary_keys(product)
-    for pod in await access.client.list("v1", "Pod", product.ref.namespace):
-        statuses = get_status(pod).get("containerStatuses") or ()
-        running = {status["name"] for status in statuses if "running" in (status.get("state") or {})}
-        for container in pod["spec"].get("containers") or ():
-            paths = dict(_find_paths(pod, container, product))
-            if container["name"] in running and necessary_keys and set(necessary_keys) <= set(paths):
-                name = str(pod["metadata"]["name"])
-                return MountedObject(access.name, product.ref, name, container["name"], paths, necessary_keys)
-    return None
-
-
-def _find_paths(pod: Object, container: Object, product: Produced) -> Iterator[tuple[str, str]]:
-    """Yield the data keys of the object that a container mounts, with their paths."""
-    field, name_field = ("secret", "secretName") if product.ref.kind == "Secret" else ("configMap", "name")
-    for volume in pod["spec"].get("volumes") or ():
-        source = volume.get(field) or {}
-        if source.get(name_field) != product.ref.name:
-            continue
-        items = source.get("items") or [{"key": key, "path": key} for key in product.keys]
-        for mount in container.get("volumeMounts") or ():
-            if mount["name"] != volume["name"]:
-                continue
-            for item in items:
-                if not mount.get("subPath"):
-                    yield item["key"], f"{mount['mountPath'].rstrip('/')}/{item['path']}"
-                elif mount["subPath"] == item["path"]:
-                    yield item["key"], mount["mountPath"]
+from bevel_tui.records.steps import ReleaseStep
 
 
 async def find_deleted(access: Access, step: ReleaseStep) -> tuple[MountedObject, ...]:
     """Return the deleted objects of a release's Jobs that running pods still have. Raises ApiError."""
-    produced = [product for product in step.produces if _list_necessary_keys(product)]
+    produced = [product for product in step.produces if list_necessary_keys(product)]
     missing = [product for product in produced if await access.client.get(product.ref) is None]
-    copies = [await find_mounted(access, product) for product in missing]
+    pods = await access.client.list("v1", "Pod", step.namespace) if missing else []
+    copies = [find_mounted(access.name, pods, product) for product in missing]
     return tuple(copy for copy in copies if copy is not None)
 
 

@@ -22,48 +22,45 @@ from typing import Literal
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
-from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.release_revision import Record
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
-from bevel_tui.clusters.state import cluster_identities, inventory, received_bundles, recorded_state
-from bevel_tui.clusters.state.removal_order import (
-    cluster_of,
-    in_order,
-    is_kept_with_data,
-    removal_needs,
-    removal_order,
-    step_object,
-)
+from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.deploy.compare.foreign_releases import is_removable
-from bevel_tui.deploy.decide import loss_gate
+from bevel_tui.deploy.confirm import confirm_proposal
 from bevel_tui.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
-from bevel_tui.deploy.decide.irreversible_change import IrreversibleChange
-from bevel_tui.deploy.dns.dns_cleanup import has_dns_records, withdraw_records
+from bevel_tui.deploy.dns.dns_cleanup import withdraw_records
 from bevel_tui.deploy.install import aggregated_roles, terminating_crds
 from bevel_tui.deploy.install.api_outage import check_response, describe_error, remedy_for, retry_after_outage
-from bevel_tui.deploy.losses import irreversible_changes
+from bevel_tui.deploy.propose import list_used_clusters, make_proposal
 from bevel_tui.deploy.remove import left_after_destroy
 from bevel_tui.deploy.remove.local_clusters import purge_local_clusters
-from bevel_tui.deploy.replan import make_final_plan
 from bevel_tui.deploy.run.network_leases import hold_leases
-from bevel_tui.deploy.run.network_records import records_id, refuse_changed_records
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Hold, Result, Task, execute
-from bevel_tui.deploy.running.stages import settle_before_removal
+from bevel_tui.deploy.running.founding_record import settle_before_removal
 from bevel_tui.helm.driver import HelmDriver, Operation, Outcome
 from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.kube.guarded_client import may_identify_ledger
 from bevel_tui.kube.permit import Permit
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removals import is_removable, records_id
+from bevel_tui.plan.removal_order import (
+    cluster_of,
+    in_order,
+    removal_needs,
+    removal_order,
+    step_object,
+)
+from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
+from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
-
-__all__ = ["Removal", "destroy_body", "found_releases", "in_order", "is_present", "removal_needs", "removal_order"]
 
 _HOOK_TIMEOUT = 120
 #: timeout in seconds for the API server to delete the objects of a kind
@@ -81,64 +78,56 @@ async def destroy_body(run: Run) -> bool:
     installed_releases = await run.cancel.unless_stopped(_prepare_removal(run))
     if installed_releases is None:
         return False
-    steps = _all_steps(run)
+    proposal, steps = run.proposal, run.proposal.all_steps
     order = removal_order(steps)
-    purge = run.options.purge_data
-    present = [step for step in order if await is_present(run, step, installed_releases, purge=purge)]
-    verdicts = loss_gate.judge(await irreversible_changes.list_for_removal(run, steps, order, present))
-    kept_ids, shared_ids = loss_gate.list_kept_steps(verdicts), loss_gate.list_kept_steps(verdicts, ["share"])
-    present = [step for step in present if step.id not in shared_ids]
-    inventories = [
-        name
-        for name, access in run.clusters.items()
-        if records_id(name) not in kept_ids and await _has_network_records(access, run)
-    ]
     staying_notices = [
         *await _describe_staying_releases(run, order, installed_releases),
-        *loss_gate.describe_kept(verdicts),
+        *loss_gate.describe_kept(proposal.refusals),
     ]
     for text in staying_notices:
         run.emit(Notice(level="warning", text=text))
-    if not present and not inventories and not staying_notices:
+    changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
+    if not changing and not staying_notices:
         run.emit(Notice(text="No part of this network is installed."))
         await left_after_destroy.report_ledger_data(run, steps)
         return True
-    secrets = Secrets.resolve([step for step in present if isinstance(step, DnsStep)])
+    secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
     run.emit.hide(secrets.values())
     driver = await run.backends.driver(run.options, environment_without_secrets(run.plan.steps))
-    changing = {cluster_of(step) for step in present} | set(inventories)
     async with hold_leases(run, run.clusters, changing):
-        await refuse_changed_records(run, changing)
-        changes = await irreversible_changes.list_for_removal(run, steps, order, present)
-        run.history.verdicts, run.history.permit = loss_gate.judge(changes), loss_gate.issue_permit(changes)
-        for text in loss_gate.describe_kept(verdict for verdict in run.history.verdicts if verdict not in verdicts):
+        await confirm_proposal(run, changing)
+        for text in loss_gate.describe_kept(each for each in run.proposal.refusals if each not in proposal.refusals):
             run.emit(Notice(level="warning", text=text))
-        kept_ids = loss_gate.list_kept_steps(run.history.verdicts)
-        if not purge:
+        if not run.options.purge_data:
             await settle_before_removal(run)
-        await Removal(run, driver, installed_releases, run.history.permit).carry_out(order, removal_needs(steps))
+        await Removal(run, driver, installed_releases, run.proposal.permit).carry_out(order, removal_needs(steps))
         if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
-            emptied = [name for name in inventories if records_id(name) not in kept_ids]
-            stored = await recorded_state.read(run.plan.network_name, run.clusters)
-            last_inventory = recorded_state.select_inventory(stored.values())
+            emptied = changing.intersection(_list_emptied_clusters(run.proposal))
+            last_inventory = recorded_state.select_inventory(
+                [proposal.running.records_in(name) for name in run.clusters]
+            )
             await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
-            await left_after_destroy.report(run, steps, kept_ids)
+            await left_after_destroy.report(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
     return True
 
 
-def _all_steps(run: Run) -> tuple[Step, ...]:
-    """Return the plan's steps, and those of the last applied network that are missing in the plan."""
-    planned_ids = {step.id for step in run.plan.steps}
-    return (*run.plan.steps, *(step for step in run.history.former_steps if step.id not in planned_ids))
+def _list_emptied_clusters(proposal: Proposal) -> list[str]:
+    """Return the clusters whose inventory is deleted. With a purge, a founding record counts too."""
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    stored = {
+        name: proposal.running.records_in(name)
+        for name in proposal.running.clusters
+        if records_id(name) not in kept_ids
+    }
+    return [name for name, each in stored.items() if each.inventory or (each.founding and proposal.command.purge)]
 
 
 async def _prepare_removal(run: Run) -> Found:
-    """Connect, and read the installed releases. Raises BevelError."""
-    await run.open({cluster_of(step) for step in removal_order(run.plan.steps)})
-    await make_final_plan(run)
-    loss_gate.enforce(loss_gate.judge(run.history.renamed_clusters))
-    await _refuse_namesakes(run)
-    order = removal_order(_all_steps(run))
+    """Connect, observe and decide. Return the installed releases. Raises BevelError."""
+    await run.open(list_used_clusters(run.plan, run.command))
+    run.adopt(await make_proposal(run.preset, run.clusters, run.command, run.options, run.backends))
+    run.proposal.enforce()
+    order = removal_order(run.proposal.all_steps)
     for step in order:
         run.progress.steps.setdefault(step.id, step)
     run.started(order)
@@ -146,20 +135,18 @@ async def _prepare_removal(run: Run) -> Found:
 
 
 async def found_releases(run: Run, steps: Iterable[Step]) -> Found:
-    """Return the records of all releases in the namespaces of `steps`. Raises BevelError."""
+    """Return the present records of all releases in the namespaces of `steps`. Raises BevelError."""
+    places = sorted(
+        {(s.cluster, str(s.namespace)) for s in steps if isinstance(s, ReleaseStep) and s.cluster in run.clusters}
+    )
+    found = await evaluate(
+        lambda now: apply_to_each(lambda place: now.namespace(*place).releases, places),
+        begin_observation(run.network, run.clusters),
+        run.clusters,
+    )
     records_by_cluster: Found = {}
-    namespaces = sorted({(step.cluster, str(step.namespace)) for step in steps if isinstance(step, ReleaseStep)})
-
-    async def read(cluster: str, namespace: str) -> None:
-        access = run.clusters[cluster]
-        try:
-            releases = await release_records(access.client, namespace)
-        except ApiError as error:
-            raise cluster_error(access.client, error) from None
-        for name, records in releases.items():
-            records_by_cluster.setdefault(cluster, {})[namespace, name] = records
-
-    await gather_all(read(cluster, namespace) for cluster, namespace in namespaces if cluster in run.clusters)
+    for (cluster, namespace), releases in zip(places, found, strict=True):
+        records_by_cluster.setdefault(cluster, {}).update({(namespace, name): each for name, each in releases.items()})
     return records_by_cluster
 
 
@@ -179,24 +166,13 @@ async def _describe_staying_releases(run: Run, steps: Iterable[Step], installed_
     foreign_notices = [
         f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
         for step in planned
-        if (records := _records_of(step, installed_releases)) and not _is_removable(run, step, records)
+        if (records := _records_of(step, installed_releases)) and not is_removable(run.proposal, step, records)
     ]
     return (*staying_releases(applied_releases, purge=run.options.purge_data), *foreign_notices)
 
 
 def _records_of(step: ReleaseStep, installed_releases: Found) -> tuple[Record, ...]:
     return installed_releases.get(step.cluster, {}).get((str(step.namespace), step.release), ())
-
-
-def _is_removable(run: Run, step: ReleaseStep, records: tuple[Record, ...]) -> bool:
-    """Whether bevel-tui installed the release, or manages it after `adopt`."""
-    place = (step.cluster, step.namespace, step.release)
-    former = [candidate for candidate in run.history.former_steps if isinstance(candidate, ReleaseStep)]
-    same = [candidate for candidate in former if (candidate.cluster, candidate.namespace, candidate.release) == place]
-    adopted = any(candidate.decided is not None for candidate in (step, *same))
-    return is_removable(
-        step, records, run.shared.owner(step, run.plan.network_name), adopted=adopted, applied=bool(same)
-    )
 
 
 async def _find_applying_program(
@@ -208,49 +184,13 @@ async def _find_applying_program(
     return await applied_by(step, access.client.get, recorded=bool(_records_of(step, installed_releases)))
 
 
-async def is_present(run: Run, step: Step, found: Found, *, purge: bool) -> bool:
-    """Whether objects of this step exist that can be removed. Raises BevelError."""
-    if cluster_of(step) not in run.clusters:
-        return False
-    access = run.clusters[cluster_of(step)]
-    try:
-        if isinstance(step, ReleaseStep):
-            records = _records_of(step, found)
-            return bool(records) and _is_removable(run, step, records)
-        if isinstance(step, DnsStep):
-            return await has_dns_records(run, step, access)
-        if isinstance(step, NamespaceStep):
-            if not purge:
-                return False
-            namespace = await access.client.get(ObjectRef("v1", "Namespace", str(step.namespace)))
-            return namespace is not None and is_ours(namespace, run.plan.network_name)
-        ref = step_object(step)
-        obj = await access.client.get(ref) if ref is not None else None
-        if is_kept_with_data(step) and not purge:
-            return False
-        return obj is not None and is_ours(obj, run.plan.network_name)
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None
-
-
-async def _has_network_records(access: Access, run: Run) -> bool:
-    """Whether the cluster has an inventory or, if data is purged, other records of the network."""
-    name = run.plan.network_name
-    try:
-        if run.options.purge_data and await access.client.get(recorded_state.ref(name)) is not None:
-            return True
-        return await inventory.read(access.client, name) is not None
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None
-
-
 async def _delete_network_records(run: Run, access: Access, last_inventory: Mapping[str, str]) -> None:
-    name, history = run.plan.network_name, run.history
+    name, proposal = run.plan.network_name, run.proposal
     try:
         has_founding = await access.client.get(recorded_state.ref(name)) is not None
-        if not has_founding and history.former_state is not None and not run.options.purge_data:
-            await recorded_state.write_config_map(access.client, recorded_state.document(history.former_state, name))
-        await delete_records(access, name, history.permit, last_inventory)
+        if not has_founding and proposal.former_state is not None and not run.options.purge_data:
+            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_state, name))
+        await delete_records(access, name, proposal.permit, last_inventory)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
 
@@ -338,8 +278,8 @@ class Removal:
     async def _remove_step(self, task: Task, hold: Hold) -> Result:
         step = self.run.progress.steps[task.id]
         if not self.permit.allows("uninstall", step.id):
-            shares = (v for v in self.run.history.verdicts if v.row.outcome == "share" and step.id in v.change.steps)
-            return Result("unchanged", f"stays: {next((verdict.reason for verdict in shares), 'it is still needed')}")
+            shares = (v for v in self.run.proposal.refusals if v.row.outcome == "share" and step.id in v.effect.steps)
+            return Result("unchanged", f"stays: {next((refusal.reason for refusal in shares), 'it is still needed')}")
         access = self.run.clusters[cluster_of(step)]
         try:
             with self.permit.use(step.id, access.context, (step_object(step) or step).namespace):
@@ -364,7 +304,7 @@ class Removal:
     async def _remove_release(self, step: ReleaseStep, access: Access) -> Result:
         records = _records_of(step, self.found)
         applied = await _find_applying_program(step, access, self.found)
-        if applied is not None or (records and not _is_removable(self.run, step, records)):
+        if applied is not None or (records and not is_removable(self.run.proposal, step, records)):
             self._staying.add((step.cluster, str(step.namespace)))
             if applied is not None:
                 return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
@@ -373,7 +313,7 @@ class Removal:
         has_changed = False
         if records:
             await aggregated_roles.remove(access.client, step)
-            failed = await self._uninstall_release(step, access, hooks=purge)
+            failed = await self._uninstall_release(step, access, hooks=purge and self._needs_hooks(step, records))
             failed = failed or await self._definitions_gone(step, access)
             if failed is not None:
                 return failed
@@ -386,6 +326,19 @@ class Removal:
         if purge:
             has_changed = await self._delete_data(step, access) or has_changed
         return Result("ok" if has_changed else "unchanged")
+
+    def _needs_hooks(self, step: ReleaseStep, records: Iterable[Record]) -> bool:
+        """Whether the removal hooks have work to do. Those of a release that never worked fail likewise, and Helm waits for them."""
+        if not any(record.status in {"deployed", "superseded"} for record in records):
+            return False
+        if self.run.command.name != "deploy" or self.run.network.vault is not None:
+            return True
+        # an organization leaves: without Vault, its hooks only delete objects of a namespace that is deleted anyway
+        place = (step.cluster, step.namespace)
+        return not any(
+            isinstance(each, NamespaceStep) and (each.cluster, each.namespace) == place
+            for each in self.run.proposal.removed
+        )
 
     async def _uninstall_release(self, step: ReleaseStep, access: Access, *, hooks: bool) -> Result | None:
         outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, hooks)))
@@ -536,22 +489,3 @@ async def _run_helm(driver: HelmDriver, operation: Operation) -> Outcome:
         await asyncio.wait({task}, timeout=GRACE * 0.8)
         task.cancel()
         raise
-
-
-async def _refuse_namesakes(run: Run) -> None:
-    """Raises BevelError if a context leads to a cluster of another network with the same name."""
-    recorded = {
-        name: recorded_state.recall_uids({name: stored})
-        for name, stored in run.history.config_maps.items()
-        if not stored.inventory_backup and not stored.founding_backup
-    }
-    changes = [
-        IrreversibleChange(
-            kind="use-cluster",
-            subject="a cluster of another network with the same name",
-            cluster=name,
-            words={"network": run.network.name, "context": run.clusters[name].context},
-        )
-        for name in cluster_identities.find_namesakes(recorded, await cluster_identities.read_uids(run.clusters))
-    ]
-    loss_gate.enforce(loss_gate.judge(changes))

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.volume_claims import has_existing_data
+from itertools import compress
+
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import DATA_KEPT, Notice
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
@@ -32,26 +31,16 @@ async def report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
     """Send a notice with the namespaces that still contain ledger data. Raises BevelError."""
     if run.options.purge_data:
         return
-    places: dict[tuple[str, str], list[ReleaseStep]] = {}
-    for step in steps:
-        if isinstance(step, ReleaseStep) and step.managed and step.origin == "ledger" and step.cluster in run.clusters:
-            places.setdefault((step.cluster, str(step.namespace)), []).append(step)
-    data_flags = await gather_all(
-        _has_data(run.clusters[cluster], release_steps) for (cluster, _), release_steps in places.items()
-    )
-    names = [f"{cluster}/{name}" for (cluster, name), has_data in zip(places, data_flags, strict=True) if has_data]
+    own_steps = [
+        step
+        for step in steps
+        if isinstance(step, ReleaseStep) and step.managed and step.origin == "ledger" and step.cluster in run.clusters
+    ]
+    now = begin_observation(run.network, run.clusters)
+    has_data = await evaluate(lambda running: apply_to_each(running.has_data, own_steps), now, run.clusters)
+    names = dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in compress(own_steps, has_data))
     if names:
         text = (
             f"Ledger data stays in {', '.join(names)}: volumes, keys and genesis. The next deployment reuses this data."
         )
         run.emit(Notice(text=text, code=DATA_KEPT))
-
-
-async def _has_data(access: Access, steps: list[ReleaseStep]) -> bool:
-    try:
-        for step in steps:
-            if await has_existing_data(access.client, step):
-                return True
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None
-    return False

@@ -13,18 +13,18 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import inventory, recorded_state
-from bevel_tui.clusters.state.removal_order import removal_needs, removal_order
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.decide.obsolete_releases import PREFIX
-from bevel_tui.deploy.losses import irreversible_changes
 from bevel_tui.deploy.remove.destroy import Removal, delete_records, found_releases
 from bevel_tui.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.permit import Permit
+from bevel_tui.plan.decide import loss_gate, removals
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, RollbackStarted
 
@@ -55,7 +55,12 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
     try:
         installed_releases = await found_releases(run, order)
         inherited = {PREFIX + name for name in ctx.effects.inherited}
-        changes = await irreversible_changes.list_for_rollback(run, renamed, inherited)
+        founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
+        changes = await evaluate(
+            lambda now: removals.list_for_rollback(replace(run.proposal, running=now), renamed, inherited, founded),
+            begin_observation(run.network, run.clusters),
+            run.clusters,
+        )
         for text in loss_gate.describe_kept(loss_gate.judge(changes)):
             run.emit(Notice(level="warning", text=text))
         permit = loss_gate.issue_permit(changes)
@@ -65,7 +70,7 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
         forwarding.cancel()
         await asyncio.gather(forwarding, return_exceptions=True)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
-        kept = recorded_state.select_inventory(run.history.config_maps.values())
+        kept = recorded_state.select_inventory(run.proposal.running.records.values())
         await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())
 
 

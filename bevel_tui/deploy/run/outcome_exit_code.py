@@ -93,7 +93,7 @@ def find_worst_step(steps: Mapping[str, Step], results: Mapping[str, Result]) ->
     return None
 
 
-def to_planned_step(step: Step) -> PlannedStep:
+def to_planned_step(step: Step, *, existed: bool = False) -> PlannedStep:
     """Return a step in the format of RunStarted."""
     release = step if isinstance(step, ReleaseStep) else None
     return PlannedStep(
@@ -107,6 +107,7 @@ def to_planned_step(step: Step) -> PlannedStep:
         needs=step.needs,
         estimate=step.estimate,
         is_node=bool(release and release.endpoints),
+        existed=existed,
     )
 
 

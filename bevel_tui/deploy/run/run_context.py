@@ -17,9 +17,7 @@ from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.state.received_bundles import Inbox
-from bevel_tui.clusters.state.shared_gateways import OtherNetworks
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
-from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.event_log import Emitter
 from bevel_tui.deploy.run.handoff_notices import Rounds
@@ -28,6 +26,9 @@ from bevel_tui.deploy.run.returning_nodes import ReturningValidators
 from bevel_tui.deploy.run.step_results import Progress
 from bevel_tui.helm.driver import HelmDriver
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import CheckStep, HandoffStep, ObjectRef, ReleaseStep, Step, StepNeed
@@ -170,6 +171,7 @@ class RunContext:
     `progress`, `clusters` and `leases` are those of the `Run`. `control` is None if the run is not attended.
     """
 
+    proposal: Proposal
     network: Network
     plan: PlanLike
     options: RunOptions

@@ -6,15 +6,12 @@ import asyncio
 import secrets as random
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import UTC, datetime
-from typing import Literal, TypeVar
+from typing import Any, TypeVar, cast
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all, connect_some
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.lease import Lease
-from bevel_tui.clusters.state.other_networks import Planner
-from bevel_tui.clusters.state.shared_gateways import OtherNetworks
 from bevel_tui.clusters.stop_pause_retry import Budget, Cancellation, RunControl
 from bevel_tui.deploy.run.backend_interface import BackendFactories
 from bevel_tui.deploy.run.event_log import Emitter
@@ -27,11 +24,12 @@ from bevel_tui.deploy.run.outcome_exit_code import (
     list_endpoints,
     to_planned_step,
 )
-from bevel_tui.deploy.run.recorded_state_in_run import RunHistory
 from bevel_tui.deploy.run.step_results import Progress
 from bevel_tui.deploy.run.task_scheduler import Result, Task
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import (
@@ -90,7 +88,6 @@ class RunAttendance:
 
 
 T = TypeVar("T")
-Command = Literal["deploy", "destroy", "check"]
 
 
 _UNVERIFIED = (
@@ -106,16 +103,19 @@ class Run:
         self,
         command: Command,
         network: Network,
-        plan: PlanLike,
         options: RunOptions,
         cancel: Cancellation,
         backends: BackendFactories,
-        planner: Planner | None = None,
         control: RunControl | None = None,
     ) -> None:
         stamp = datetime.now(UTC).strftime("%Y%m%dT%H%M%SZ")
         self.id = f"{stamp}-{random.token_hex(3)}"
         self.command = command
+        #: the network as the user has stated it; `network` has what the clusters add to it
+        self.preset = network
+        plan = command.plan or command.planner(network, None)
+        #: what the run executes. Until `adopt`, it only has the plan of the preset
+        self.proposal = Proposal(command=command, running=Running(network.name), network=network, plan=plan)
         self.network = network
         self.plan = plan
         self.options = options
@@ -126,20 +126,22 @@ class Run:
         self.clusters: dict[str, Access] = {}
         #: Leases that this run holds, by cluster
         self.leases: dict[str, Lease] = {}
-        #: makes the plan again when the clusters are read (`make_final_plan`); None: the given plan is final
-        self.planner = planner
-        self.history = RunHistory()
-        #: other networks in these clusters
-        self.shared = OtherNetworks()
         #: channel for the user's commands; None: the run is not attended
         self.control = control
         self.attended: RunAttendance | None = None
         self._started = False
 
-    def adopt(self, plan: PlanLike) -> None:
-        """Replace the plan, before any step has run."""
-        self.plan = plan
-        self.progress.replace_steps(plan.steps)
+    @property
+    def history(self) -> Proposal:
+        """The former name of `proposal`."""
+        return self.proposal
+
+    def adopt(self, proposal: Proposal) -> None:
+        """Take the proposal that the run executes, before any step has run, and send its notices."""
+        self.proposal, self.network, self.plan = proposal, proposal.network, proposal.plan
+        self.progress.replace_steps(proposal.plan.steps)
+        for notice in proposal.notices:
+            self.emit(notice)
 
     def chosen(self) -> tuple[Step, ...]:
         """Return the steps of the plan that a deployment carries out."""
@@ -164,17 +166,18 @@ class Run:
         if self._started:
             return
         self._started = True
+        existing_ids = self.proposal.existing_ids
         self.emit(
             RunStarted(
-                command=self.command,
+                command=cast("Any", self.command.name),
                 network=self.plan.network_name,
                 plan=self.plan.id,
                 platform=self.network.platform.type,
                 clusters=tuple(cluster.name for cluster in self.network.clusters),
                 simulated=tuple(name for name, access in self.clusters.items() if access.simulation is not None),
                 helm=helm,
-                steps=tuple(to_planned_step(step) for step in chosen),
-                critical_path=self.plan.critical_path() if self.command == "deploy" else (),
+                steps=tuple(to_planned_step(step, existed=step.id in existing_ids) for step in chosen),
+                critical_path=self.plan.critical_path() if self.command.name == "deploy" else (),
             )
         )
         for access in self.clusters.values():
@@ -266,12 +269,12 @@ class Run:
                 critical_path=critical_path(self.progress.needs, self.progress.results, self.progress.partial_needs),
                 steps=count_outcomes(self.progress.results),
                 endpoints=list_endpoints(self.plan.steps, self.progress.hosts, find_roles(self.network))
-                if self.command != "destroy"
+                if self.command.name != "destroy"
                 else (),
                 error=message,
                 remedy=remedy,
                 code=error_code,
-                was_deployed=self.history.was_deployed,
+                was_deployed=self.proposal.was_deployed,
             )
         )
 

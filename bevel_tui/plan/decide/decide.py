@@ -92,9 +92,17 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
     return replace(
         proposal,
+        existing_ids=frozenset(step.id for step in proposal.former_steps if _is_existing(proposal.running, step)),
         removed=tuple(step for step in present if step.id not in kept_ids),
         notices=(*proposal.notices, *warn_of_root_owned_volumes(proposal)),
     )
+
+
+def _is_existing(running: Running, step: Step) -> bool:
+    """Only screens use this, so nothing is read for it: other steps than the ledger's releases exist if the network runs."""
+    if isinstance(step, ReleaseStep) and step.origin == "ledger" and step.managed and step.cluster in running.clusters:
+        return bool(running.revisions(step))
+    return running.has_inventory
 
 
 def _decide_destroy(proposal: Proposal) -> Proposal:

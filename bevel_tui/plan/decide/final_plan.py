@@ -82,8 +82,9 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.taken()
     new_state = Past.of(proposal.network, taken_ports)
-    # the plan of a new network only changes if other networks use its ports
-    plan = command.planner(proposal.network, new_state) if any(taken_ports.values()) else proposal.plan
+    # the plan of a new network only changes if other networks use its ports, or if its platform plans from the past
+    is_changed = any(taken_ports.values()) or new_state.ledger is not None
+    plan = command.planner(proposal.network, new_state) if is_changed else proposal.plan
     return replace(proposal, plan=plan, new_state=new_state, effects=tuple(list_access_effects(None, proposal.network)))
 
 

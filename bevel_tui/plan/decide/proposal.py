@@ -81,6 +81,8 @@ class Proposal:
     former_steps: tuple[Step, ...] = ()
     #: whether all ledger releases among them are deployed
     was_deployed: bool = False
+    #: the ids of those whose result the clusters have
+    existing_ids: frozenset[str] = frozenset()
     #: the former steps that the plan lacks or rebuilds
     removals: RemovalSteps = field(default_factory=RemovalSteps)
     #: the steps that the command removes, and whose objects exist

@@ -1,54 +1,55 @@
-"""The effects of a run on single nodes, from what each step has decided and from the nodes' volumes. Only reads.
-
-A run without changes reads nothing here.
-"""
+"""The effects of a deployment on single nodes, from the decision for each step and from the nodes' volumes."""
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping, Sequence
 
-from bevel_tui.clusters.state.volume_marks import Images
-from bevel_tui.deploy.decide.decision import Decision
-from bevel_tui.deploy.decide.obsolete_releases import PREFIX
-from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.deploy.run.run_lifecycle import Run
-from bevel_tui.deploy.running.volumes import NodeVolume, plan_images, presume_mark, read_volumes
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_images, presume_mark
+from bevel_tui.plan.running.volume_marks import Images
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
 
 
-async def read_node_effects(run: Run, ctx: RunContext) -> list[Effect]:
-    """Return what happens to nodes and gateways. Raises BevelError."""
-    past = run.history.former_state
-    roles = {**(find_roles(past.applied) if past else {}), **find_roles(run.network)}
-    rebuilt_ids = {step.id.removeprefix(PREFIX) for step in run.history.removals.early}
-    removed = [step for step in _select_releases(ctx.schedule.removals) if _is_node(step, roles)]
-    changed = [step for step in list_changed_releases(ctx) if _is_node(step, roles)]
-    volumes = await read_volumes(run, [*(step for step in changed if step.id not in rebuilt_ids), *removed])
-    former_steps = {step.id: step for step in run.history.former_steps}
+def list_step_effects(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
+    """Return what happens to nodes and gateways."""
+    past = proposal.former_state
+    roles = {**(find_roles(past.applied) if past else {}), **find_roles(proposal.network)}
+    rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
+    removed = [step for step in _select_releases(proposal.removed) if _is_node(step, roles)]
+    changed = [step for step in list_changed_releases(proposal, decisions) if _is_node(step, roles)]
+    volumes = list_volumes(proposal.running, [*(step for step in changed if step.id not in rebuilt_ids), *removed])
+    former_steps = {step.id: step for step in proposal.former_steps}
     nodes = []
     for step in (*changed, *removed):
         own_volumes = [volume for volume in volumes if volume.step is step]
-        step_id, decision = step.id.removeprefix(PREFIX), ctx.decisions.get(step.id)
+        step_id, decision = step.id.removeprefix(PREFIX), decisions.get(step.id)
         if decision is not None and _has_only_other_routes(step, former_steps.get(step_id), decision):
             continue
         action = _name_action(decision, is_rebuilt=step_id in rebuilt_ids, has_volumes=bool(own_volumes))
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
         nodes.append(NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images))
     restarting = {node.step for node in nodes if node.action == "restart"}
-    pauses = list_pauses(past.deployed if past else run.network, restarting)
-    return [*list_node_effects(nodes), *pauses, *_list_gateway_restarts(ctx), *_list_corrections(ctx)]
+    pauses = list_pauses(past.deployed if past else proposal.network, restarting)
+    return [
+        *list_node_effects(nodes),
+        *pauses,
+        *_list_gateway_restarts(proposal, decisions),
+        *_list_corrections(proposal, decisions),
+    ]
 
 
-def list_changed_releases(ctx: RunContext) -> list[ReleaseStep]:
+def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
     """Return the releases that get another chart or other values. A repair applies what is installed, and is left out."""
     changed = []
-    for step in _select_releases(ctx.plan.steps):
-        decision = ctx.decisions.get(step.id)
+    for step in _select_releases(proposal.plan.steps):
+        decision = decisions.get(step.id)
         if decision is None or not decision.changes:
             continue
         newest = decision.records[-1] if decision.records else None
@@ -97,11 +98,11 @@ def _collect_images(
     return planned, opened, frozenset(pair for mark in marks for pair in mark.possible) - opened
 
 
-def _list_gateway_restarts(ctx: RunContext) -> list[Effect]:
+def _list_gateway_restarts(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
     clusters = {
         step.cluster: None
-        for step in list_changed_releases(ctx)
-        if step.origin == "gateways" and ctx.decisions[step.id].records and _is_gateway(ctx, step)
+        for step in list_changed_releases(proposal, decisions)
+        if step.origin == "gateways" and decisions[step.id].records and _is_gateway(proposal, step)
     }
     return [
         make_effect("gateway-changes", name, f"the gateway of cluster {name} is updated; open connections may close")
@@ -109,19 +110,19 @@ def _list_gateway_restarts(ctx: RunContext) -> list[Effect]:
     ]
 
 
-def _is_gateway(ctx: RunContext, step: ReleaseStep) -> bool:
+def _is_gateway(proposal: Proposal, step: ReleaseStep) -> bool:
     services = {
-        each.service for each in ctx.plan.steps if isinstance(each, AddressStep) and each.cluster == step.cluster
+        each.service for each in proposal.plan.steps if isinstance(each, AddressStep) and each.cluster == step.cluster
     }
     return any(item.ref in services for item in step.expects)
 
 
-def _list_corrections(ctx: RunContext) -> list[Effect]:
+def _list_corrections(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
     names = {
         correction.name: None
-        for decision in ctx.decisions.values()
+        for decision in decisions.values()
         if decision.changes and decision.uncorrected is None
         for correction in decision.corrections
     }
     sentence = f"the changed releases get these corrections: {', '.join(names)}"
-    return [make_effect("corrections", ctx.plan.network_name, sentence)] if names else []
+    return [make_effect("corrections", proposal.plan.network_name, sentence)] if names else []

@@ -1,0 +1,63 @@
+"""What a run decides for one step."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Literal
+
+from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
+from bevel_tui.plan.decide.repair_table import Repair
+from bevel_tui.records.located_chart import Located
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import Correction, ReleaseStep
+
+Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
+
+
+@dataclass(frozen=True, slots=True)
+class Decision:
+    """Decision for one step. `repair`, `records`, `located` and `digest` are for releases.
+
+    `ready` means that the step need not wait either. `digest` is that of the installed release if its pods stay as
+    they are.
+    """
+
+    action: Action
+    cause: str
+    ready: bool = True
+    repair: Repair | None = None
+    records: tuple[Record, ...] = ()
+    located: Located | None = None
+    digest: str | None = None
+    #: the release to install, if it keeps values that the plan does not know; these may contain passwords
+    form: ReleaseStep | None = field(default=None, repr=False)
+    #: those that the installed release lacks. It gets them if it changes, unless `uncorrected` is installed instead
+    corrections: tuple[Correction, ...] = ()
+    uncorrected: ReleaseStep | None = field(default=None, repr=False)
+    #: the followed files with which the installed release was compared
+    files: Mapping[str, bytes] | None = field(default=None, repr=False)
+
+    @property
+    def changes(self) -> bool:
+        """Whether the step would write to the cluster."""
+        return self.action not in {"none", "refuse"}
+
+
+NOTHING = Decision("none", "it matches the plan")
+
+
+def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[AvailableCorrection, ...]:
+    """Return the corrections that releases still lack after a run with these decisions, those for security first."""
+    return group_corrections(
+        {
+            step_id: decision.corrections
+            for step_id, decision in decisions.items()
+            if not decision.changes or decision.uncorrected is not None
+        }
+    )
+
+
+def may_change(decision: Decision) -> bool:
+    """Whether a decision changes something, or may do so when the handed-off files are known."""
+    return decision.changes or (decision.located is not None and not decision.ready and decision.digest is None)
