@@ -1,48 +1,33 @@
-"""Nodes that take part in consensus or endorse transactions: their containers, and what their logs say about their role."""
+"""What the logs of nodes say about their role. A program that answers may not have joined the others yet."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from functools import cache
 
 from bevel_tui.clusters.interfaces import Cluster
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
 from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import Behaviour, Leadership
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ObjectRef
+
+__all__ = [
+    "START_REPORT",
+    "count_led_channels",
+    "find_consensus_container",
+    "find_endorser",
+    "find_led_channels",
+    "list_consensus_sets",
+    "reports_consensus",
+    "reports_start",
+]
 
 #: maximum number of log lines to read; after a restart a node's messages about consensus are among the first ones
 _LINES = 2000
 #: seconds after which a ready node counts as started, because one with a higher log level does not report its start
 START_REPORT = 120.0
-
-
-@cache
-def _list_containers(chart: str) -> tuple[Behaviour, ...]:
-    """The containers of a chart. Empty for a chart that no platform describes."""
-    from bevel_tui.plan.chart_manifests import behaviours
-
-    return behaviours()[chart].pods if chart in behaviours() else ()
-
-
-def find_consensus_container(chart: str) -> Behaviour | None:
-    """The container of a chart that takes part in consensus."""
-    return next((container for container in _list_containers(chart) if container.consensus is not None), None)
-
-
-def find_endorser(chart: str) -> Behaviour | None:
-    """The container of a chart that signs transactions for its organization."""
-    return next((container for container in _list_containers(chart) if container.endorser_line), None)
-
-
-def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
-    """The StatefulSets of a release whose pods take part in consensus."""
-    node = find_consensus_container(step.chart)
-    if node is None:
-        return []
-    return [i.ref for i in step.expects if i.ref.kind == node.kind and re.fullmatch(node.workload, i.ref.name)]
 
 
 async def reports_consensus(client: Cluster, pod: Object, node: Behaviour) -> bool:

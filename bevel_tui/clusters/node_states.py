@@ -1,16 +1,15 @@
-"""Read whether the nodes of a ledger work: from their pods where this operator may, and otherwise at their endpoints."""
+"""Read whether the nodes of a ledger work: by asking them in their pods where this operator may, and otherwise at their endpoints."""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.metrics_page import read_metrics_page
+from bevel_tui.clusters.node_answers import ask_program
 from bevel_tui.clusters.node_roles import (
     START_REPORT,
     count_led_channels,
@@ -24,11 +23,11 @@ from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State, sees_everybody
+from bevel_tui.platforms.common.node_metrics import Program
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.objects import Object, find_condition, find_owner, has_ready_condition, parse_time
+from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, has_ready_condition, parse_time
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
 
@@ -57,11 +56,36 @@ class NodeReader:
         if access is not None:
             try:
                 pods = await access.client.list("v1", "Pod", nodes[0].namespace)
-                return {node: await _judge_pods(access.client, self.steps[node.id], pods) for node in nodes}
+                states = await gather_all(self.judge_node(access.client, node, pods) for node in nodes)
+                return dict(zip(nodes, states, strict=True))
             except ApiError:
                 pass  # the endpoints may still answer
         nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
         return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
+
+    async def judge_node(self, client: Cluster, node: LedgerNode, pods: Sequence[Object]) -> State:
+        """Whether a node works: its pods are ready, no program in them hangs, and a new one has reported its start.
+
+        `pods` are those of its namespace. Raises ApiError.
+        """
+        step = self.steps[node.id]
+        ready_pods = [pod for pod in pods if has_ready_condition(pod) and not is_being_deleted(pod)]
+        for workload in list_workloads(step):
+            pod = next((pod for pod in ready_pods if _belongs_to(pod, workload)), None)
+            if pod is None or await self._has_silent_program(client, node, pod):
+                return "down"
+            if not await _has_started(client, step, pod):
+                return "unknown"
+        return "working"
+
+    async def _has_silent_program(self, client: Cluster, node: LedgerNode, pod: Object) -> bool:
+        metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
+        if metrics is None or not isinstance(client, KubeClient):
+            return False
+        programs = metrics.list_programs(node.role, [container["name"] for container in pod["spec"]["containers"]])
+        seconds = self.network.probe.timeout
+        replies = await gather_all(ask_program(client, node.namespace, get_name(pod), one, seconds) for one in programs)
+        return any(reply.state == "silent" for reply in replies)
 
     async def count_led_channels(self, node: LedgerNode) -> int:
         """The number of channels that a node leads; 0 if that cannot be read."""
@@ -108,9 +132,11 @@ class NodeReader:
                 return ()  # a cluster in memory has no nodes that answer
             if workloads:
                 seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
-                with suppress(ApiError, ProbeError, OSError):
-                    page = await read_metrics_page(access.client, node.namespace, pod, metrics.port, seconds)
-                    return metrics.read_page(page, blank)
+                program = Program(node.role, node.role, metrics.port, "/metrics")
+                if (
+                    reply := await ask_program(access.client, node.namespace, pod, program, seconds)
+                ).state == "answers":
+                    return metrics.read_page(reply.page, blank)
         facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
         return metrics.read_facts(facts, blank)
 
@@ -156,22 +182,15 @@ def _judge_answers(results: Sequence[CheckResult]) -> State:
     return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
 
 
-async def _judge_pods(client: Cluster, step: ReleaseStep, pods: Sequence[Object]) -> State:
+async def _has_started(client: Cluster, step: ReleaseStep, pod: Object) -> bool:
     """A pod is ready before its node takes part in the ledger, so a new one must also report that. Raises ApiError."""
+    ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
+    if time.time() - ready_since > START_REPORT:
+        return True
     voter, endorser = find_consensus_container(step.chart), find_endorser(step.chart)
-    ready_pods = [pod for pod in pods if has_ready_condition(pod) and not is_being_deleted(pod)]
-    for workload in list_workloads(step):
-        pod = next((pod for pod in ready_pods if _belongs_to(pod, workload)), None)
-        if pod is None:
-            return "down"
-        ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
-        if time.time() - ready_since > START_REPORT:
-            continue
-        if voter and not await reports_consensus(client, pod, voter):
-            return "unknown"
-        if endorser and not await reports_start(client, pod, endorser):
-            return "unknown"
-    return "working"
+    if voter and not await reports_consensus(client, pod, voter):
+        return False
+    return not endorser or await reports_start(client, pod, endorser)
 
 
 def list_workloads(step: ReleaseStep) -> list[ObjectRef]:

@@ -52,7 +52,16 @@ LASTING = {
     "WL-CREATE": 30.0,
 }
 #: they need a deployment, and have tests of their own
-LATER = {"record-missing", "record-wrong", "external-dns-missing", "partition", "one-way", "hung", "hung-couchdb"}
+LATER = {
+    "record-missing",
+    "record-wrong",
+    "external-dns-missing",
+    "partition",
+    "one-way",
+    "hung",
+    "hung-couchdb",
+    "late-rounds",
+}
 PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in SCRIPTS]
 CLUSTERS = [f for f in FAULTS if f.script in SCRIPTS]
 #: a sandbox each: those that last are waited for together, and the fewer namespaces, the quicker each look

@@ -18,6 +18,7 @@ from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.dns.addresses import find_gateway_step, locate_endpoints
 from bevel_tui.deploy.probe.crashing_pods import report_crashing_pods
+from bevel_tui.deploy.probe.grown_rounds import end_grown_rounds
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.event_log import Emitter
 from bevel_tui.deploy.run.reachability_interface import Reach
@@ -91,7 +92,12 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     )
 
     async def answers() -> Result:
+        await end_grown_rounds(ctx, step)
         result = await run_checks(asking, ctx.access(step), step)
+        is_early = bool(ctx.progress.find_unfinished(needs))
+        if result.outcome == "failed" and is_early:  # the last releases can take minutes, and may end the failure
+            await ctx.progress.wait_for_success(needs)
+            result = await run_checks(replace(asking, ready=None, retry=0.0), ctx.access(step), step)
         if result.outcome == "ok":
             answered(ctx, step)
         await ctx.progress.wait_for_success(needs)

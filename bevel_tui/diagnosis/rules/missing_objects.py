@@ -132,7 +132,7 @@ def _configuration_finding(
         evidence=(quote(message),) if message else (),
         blames=blames,
         command=command,
-        terminal=not waits and since >= LAG,
+        terminal=not waits and since >= LAG and not _RACE.search(message),
     )
 
 
@@ -141,7 +141,7 @@ MISSING_ACCOUNT = re.compile(r'error looking up service account \S+: serviceacco
 #: a missing object is reported as POD-MOUNT instead
 _OBJECT = re.compile(r'(secret|configmap) "[^"]+" not found', re.IGNORECASE)
 _CLAIM = re.compile(r'persistentvolumeclaim "(?P<name>[^"]+)" not found')
-#: temporary errors of a kubelet before it mounts a volume, because its caches, its rights to the pod's objects, the
+#: temporary errors of a kubelet before it mounts a volume or creates a container, because its caches, its rights to the pod's objects, the
 #: CSI driver or the attachment are not ready yet [kubernetes: pkg/kubelet/util/manager, volumemanager;
 #: pkg/volume/csi; plugin/pkg/auth/authorizer/node]
 _RACE = re.compile(

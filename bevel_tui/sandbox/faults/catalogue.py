@@ -304,6 +304,7 @@ FAULTS: tuple[Fault, ...] = (
     Fault("partition", "NET-PARTITION", "a firewall drops all packets between the clusters", script="partition"),
     Fault("one-way", "NET-PARTITION", "the pods of a cluster cannot connect to other clusters", script="one_way"),
     Fault("hung", "POD-HUNG", "a program accepts connections and never answers", Trouble("answer")),
+    Fault("late-rounds", "LEDGER-ROUNDS", "the round timeouts of validators have grown", Trouble("vote")),
     Fault("api-slow", "API-SLOW", "the API server takes seconds to answer", script="api_slow"),
     Fault("clock", "API-SKEW", "the cluster's clock is ten minutes ahead", script="clock"),
     Fault("denied", "AUTH-DENIED", "the user has no permissions in the cluster", script="denied"),

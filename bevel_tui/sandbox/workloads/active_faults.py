@@ -15,7 +15,7 @@ from typing import Literal
 from bevel_tui.records.objects import Object, find_owner, get_metadata, get_name, get_namespace
 
 At = Literal[
-    "pull", "configure", "run", "serve", "answer", "mount", "sandbox", "schedule", "provision", "balance", "type", "announce"
+    "pull", "configure", "run", "serve", "answer", "vote", "mount", "sandbox", "schedule", "provision", "balance", "type", "announce"
 ]  # fmt: skip
 
 
@@ -31,7 +31,8 @@ class Trouble:
     - `fills`: the trouble ends when the pod's volume has grown.
 
     With "answer", the programs at `ports` (empty: all) accept connections and never answer, as after SIGSTOP. The pod
-    stays ready, because probes are not simulated. Its successor works.
+    stays ready, because probes are not simulated. Its successor works. With "vote", a validator answers but waits in
+    a late round, until its pod is replaced.
 
     With "serve", a server logs `lines` repeatedly while it runs (``{count}`` grows). The trouble that is active at
     its start stays until the server restarts.
@@ -96,8 +97,12 @@ class Troubles:
 
     def is_hung(self, cluster: str, pod: Object, port: int) -> bool:
         """Whether the program at a pod's port hangs."""
+        return self.is_stuck("answer", cluster, pod, port)
+
+    def is_stuck(self, where: At, cluster: str, pod: Object, port: int = 0) -> bool:
+        """Whether a trouble affects a pod that it has met first. It spares the pod's successors."""
         for key, (trouble, target) in self.active.items():
-            if trouble.at == "answer" and port in (trouble.ports or (port,)) and target_matches(target, cluster, pod):
+            if trouble.at == where and port in (trouble.ports or (port,)) and target_matches(target, cluster, pod):
                 _, owner = find_owner(pod) or ("", get_name(pod))
                 uid = str(get_metadata(pod).get("uid"))
                 if self.hung_pods.setdefault((key, cluster, get_namespace(pod) or "", owner), uid) == uid:
