@@ -287,6 +287,13 @@ class Watching:
         except ApiError as error:
             raise BevelError(Code.CLUSTER_UNREACHABLE, f"The log for {pod} cannot be read: {error.message}") from None
 
+    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]:
+        """Return the PodMetrics of a namespace. The list is empty without a metrics API, or without the right to read it."""
+        try:
+            return list(await self._find_client(cluster).list("metrics.k8s.io/v1beta1", "PodMetrics", namespace))
+        except (ApiError, BevelError):
+            return []
+
     def _find_client(self, cluster: str) -> KubeClient:
         for feed in self._list_shown_feeds():
             if cluster == feed.name and feed.client is not None:

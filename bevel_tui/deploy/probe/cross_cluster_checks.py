@@ -36,6 +36,8 @@ from bevel_tui.records.steps import CheckStep, Step
 
 #: nominal seconds for the checks from inside a cluster
 SECONDS = 10.0
+#: seconds after which a failed check is repeated before it fails the run. Pods and transactions can take minutes
+_OLD = 15.0
 WITHOUT = "this run changed nothing, so it started no pods; to test from inside the clusters, run bevel-tui check"
 
 
@@ -115,12 +117,21 @@ async def perform(ctx: RunContext, step: CheckStep) -> Result:
     """Run the checks that need the whole network. Raises ApiError."""
     access, rounds, reach = ctx.access(step), ctx.checks.results, ctx.tools.reach
     from_inside = _should_check_inside(ctx)
-    results: list[CheckResult] = []
+    results: dict[tuple[str, str, str, str], CheckResult] = {}
     early: dict[str, asyncio.Future[list[CheckResult]]] = {}
 
     def report(result: CheckResult) -> None:
-        results.append(result)
+        results[result.id, result.cluster, result.target, result.vantage] = result
         ctx.emit(CheckDone(step=step.id, result=result))
+
+    async def check_nodes(retry: float) -> None:
+        step_with_endpoints = replace(step, endpoints=rounds.endpoints.get(step.cluster, ()))
+        async for result in reach.settled(
+            access, step_with_endpoints, find_gateway_step(ctx.plan, step.cluster), retry
+        ):
+            rounds.answered(result)
+            if result.id != "protocol":  # reported with the first check
+                report(result)
 
     async def questions() -> Result:
         sends_transaction = ctx.checks.needs_transaction and rounds.first(step.cluster)
@@ -128,14 +139,9 @@ async def perform(ctx: RunContext, step: CheckStep) -> Result:
             early["sent"] = asyncio.ensure_future(reach.transactions(rounds))
         if rounds.well and from_inside:
             early["inside"] = asyncio.ensure_future(_results_from_inside(ctx, step))
-        endpoints = () if _has_final_answers(ctx) else rounds.endpoints.get(step.cluster, ())
-        step_with_endpoints = replace(step, endpoints=endpoints)
-        async for result in reach.settled(
-            access, step_with_endpoints, find_gateway_step(ctx.plan, step.cluster), ctx.network.probe.retry
-        ):
-            rounds.answered(result)
-            if result.id != "protocol":  # reported with the first check
-                report(result)
+        if not _has_final_answers(ctx):
+            await check_nodes(ctx.network.probe.retry)
+        checked_at = asyncio.get_running_loop().time()
         rounds.here.leave(step.id)
         await rounds.here.wait()
         for result in reach.agreement(step.cluster, rounds):
@@ -151,9 +157,14 @@ async def perform(ctx: RunContext, step: CheckStep) -> Result:
             report(result)
         rounds.end.leave(step.id)
         await rounds.end.wait()
+        has_failed = any(result.status == "failed" and result.vantage == "here" for result in results.values())
+        if has_failed and asyncio.get_running_loop().time() - checked_at > _OLD:
+            await check_nodes(0.0)
+        rounds.repeated.leave(step.id)
+        await rounds.repeated.wait()
         if rounds.first(step.cluster) and (line := await _judge_ledger(ctx, step)) is not None:
             report(line)
-        combined_result = summarize_results(results)
+        combined_result = summarize_results(list(results.values()))
         return combined_result if from_inside or combined_result.outcome != "ok" else Result("unchanged", WITHOUT)
 
     try:

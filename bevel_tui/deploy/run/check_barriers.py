@@ -1,7 +1,8 @@
 """Results of the check steps of a run, for comparisons between clusters.
 
 The check steps meet three times: when each cluster has been checked from this machine, when each cluster has been
-checked from a pod, and when all results have been compared. A step that fails or is stopped leaves the meetings, so
+checked from a pod, and when all results have been compared. Those of a deployment meet again after they have
+repeated their old failures. A step that fails or is stopped leaves the meetings, so
 that the others do not wait for it.
 """
 
@@ -49,6 +50,7 @@ class CheckRounds:
         self.here = Barrier(members)
         self.inside = Barrier(members)
         self.end = Barrier(members)
+        self.repeated = Barrier(members)
         self._results: dict[tuple[str, str, str], CheckResult] = {}
         self.looks: dict[str, Look] = {}
         #: results from any vantage point
@@ -99,3 +101,4 @@ class CheckRounds:
         self.here.leave(step)
         self.inside.leave(step)
         self.end.leave(step)
+        self.repeated.leave(step)
