@@ -6,9 +6,10 @@ A test compares `DEFAULTS` with the bindings of all screens.
 from __future__ import annotations
 
 import unicodedata
+from collections.abc import Mapping
 
-#: ids of the screens' key bindings, with their default keys
-DEFAULTS: dict[str, str] = {
+#: ids of the bindings that version 0.4 had, with their default keys
+_RELEASED: dict[str, str] = {
     "back": "escape", "filter": "slash", "go": "colon", "help": "question_mark,f1",
     "jump": "ctrl+o", "palette": "ctrl+p", "quit": "ctrl+q",
     "adopt.read": "r", "adopt.save": "s", "adopt.watch": "d",
@@ -31,8 +32,6 @@ DEFAULTS: dict[str, str] = {
     "filter.leave": "down",
     "form.down": "down", "form.toggle": "enter,space,left,right", "form.up": "up",
     "help.close": "escape,f1,question_mark,q", "help.down": "down,j", "help.names": "n", "help.up": "up,k",
-    "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
-    "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
     "jump.stay": "escape",
     "ledger.copy": "y", "ledger.find": "f", "ledger.fold": "e", "ledger.send": "i",
     "lines.next": "n", "lines.previous": "N",
@@ -46,8 +45,7 @@ DEFAULTS: dict[str, str] = {
     "panel.events": "2,e", "panel.logs": "3,l", "panel.needs": "u", "panel.step": "1,d",
     "question.back": "escape", "question.next": "down", "question.page-down": "pagedown", "question.page-up": "pageup",
     "question.previous": "up",
-    "reach.again": "k", "reach.all": "a", "reach.connect": "c", "reach.copy": "y", "reach.problems": "o",
-    "reach.watch": "w",
+    "reach.again": "k", "reach.all": "a", "reach.copy": "y", "reach.problems": "o",
     "review.changes": "5", "review.command": "4", "review.document": "1", "review.editor": "e", "review.needs": "3",
     "review.plan": "2",
     "run.cancel": "c", "run.copy": "y", "run.extend": "x", "run.pause": "p", "run.practise": "b", "run.reach": "r",
@@ -61,6 +59,17 @@ DEFAULTS: dict[str, str] = {
     "wizard.deploy": "ctrl+n", "wizard.more": "ctrl+e", "wizard.next": "ctrl+n", "wizard.review": "ctrl+r",
     "wizard.save": "ctrl+s",
 }  # fmt: skip
+#: later bindings. A keymap may have given their keys to other actions already, so these defaults give way
+_ADDED: dict[str, str] = {
+    "leave": "q",
+    "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
+    "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
+    "reach.connect": "c", "reach.watch": "w",
+}  # fmt: skip
+#: ids of the screens' key bindings, with their default keys
+DEFAULTS: dict[str, str] = _RELEASED | _ADDED
+#: stands for the key of an action that has none. No terminal sends it
+NO_KEY = "unbound"
 ACTIONS: tuple[str, ...] = tuple(DEFAULTS)
 
 _MODIFIERS = {"ctrl", "shift", "alt", "super", "hyper", "meta"}
@@ -74,8 +83,8 @@ _KEYS = {
 #: only with each other.
 _SCREENS: tuple[frozenset[str], ...] = (
     frozenset({"", "run", "panel", "tree"}),
-    frozenset({"", "reach"}),
-    frozenset({"", "dashboard", "network"}),
+    frozenset({"", "reach", "hosts"}),
+    frozenset({"", "dashboard", "network", "hosts"}),
     frozenset({"", "logs"}),
     frozenset({"", "adopt"}),
     frozenset({"", "connect"}),
@@ -96,6 +105,16 @@ def collide(one: str, other: str) -> bool:
         return True
     groups = {name.rpartition(".")[0] for name in (one, other)}
     return len(groups) == 1 or any(groups <= screen for screen in _SCREENS)
+
+
+def complete_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
+    """The keys of all actions: the user's, else the defaults. An added default loses the keys that the user has taken."""
+    own_keys = {action: [key.strip() for key in keys.split(",")] for action, keys in keymap.items()}
+    completed = DEFAULTS | {action: ",".join(keys) for action, keys in own_keys.items()}
+    for action in _ADDED.keys() - keymap.keys():
+        taken = {normalize_key(key) for other, keys in own_keys.items() if collide(action, other) for key in keys}
+        completed[action] = ",".join(key for key in _ADDED[action].split(",") if key not in taken) or NO_KEY
+    return completed
 
 
 def normalize_key(key: str) -> str:

@@ -15,7 +15,7 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, ValidationError
 
 from bevel_tui import locations
-from bevel_tui.key_bindings import ACTIONS, DEFAULTS, collide, is_key, normalize_key
+from bevel_tui.key_bindings import ACTIONS, collide, complete_keymap, is_key, normalize_key
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import Model, Text
 from bevel_tui.records.preset_problem import Problem, YamlPath, error, format_path, printable
@@ -80,9 +80,12 @@ def load(path: Path | None = None) -> Settings:
 
 def _check_keymap(keymap: Mapping[str, str]) -> Iterator[Problem]:
     """Validate a keymap. Unknown names and keys are errors, and so is a key for two actions, whether the second one
-    is in the keymap or a default."""
+    is in the keymap or a default that does not give way."""
     used_keys = [
-        (name, normalize_key(key)) for name, its in DEFAULTS.items() if name not in keymap for key in its.split(",")
+        (name, normalize_key(key))
+        for name, its in complete_keymap(keymap).items()
+        if name not in keymap
+        for key in its.split(",")
     ]
     for action, key_names in keymap.items():
         if action not in ACTIONS:

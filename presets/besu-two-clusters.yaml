@@ -16,7 +16,7 @@ platform:
   empty_block_period: 10 # for new networks: seconds between blocks without transactions
 
 gateway:
-  type: ambassador       # the only gateway that the Besu charts hold routes for
+  type: ambassador       # Emissary-ingress, as in Bevel's guides. For your own network, we recommend haproxy
   p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
 
 clusters:

@@ -15,7 +15,7 @@ platform:
   network_id: 10
 
 gateway:
-  type: ambassador       # the only gateway that the GoQuorum charts hold routes for
+  type: ambassador       # Emissary-ingress, as in Bevel's guides. For your own network, we recommend haproxy
   p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
 
 clusters:

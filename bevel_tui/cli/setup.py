@@ -21,6 +21,9 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.session import Hooks, Setup, SimulatedClusters
     from bevel_tui.watch.watch import Watching
 
+#: the result of the application if the user has chosen the demo; no exit code is negative
+_TO_DEMO = -1
+
 
 @click.command(cls=help_format.Command)
 @click.option(
@@ -57,6 +60,10 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
         app, setup = build_wizard(kubeconfig, output, speed)
     with api.terminal_taken():
         code = app.run()
+    if code == _TO_DEMO:
+        from bevel_tui.cli.demo import run_screens
+
+        return run_screens()
     if not is_served():
         _print_result(app, setup)
     return int(code or 0)
@@ -90,7 +97,7 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
 
         chosen = settings.load()
         appearance = {"theme": chosen.theme, "keymap": chosen.keymap}
-    setup = Setup(hooks=_build_hooks(speed), kubeconfig=kubeconfig, output=output, recent=RecentPresets())
+    setup = Setup(hooks=build_hooks(speed), kubeconfig=kubeconfig, output=output, recent=RecentPresets())
     first = StartScreen(setup, clusters=has_contexts(_find_kubeconfigs(kubeconfig)))
     return BevelApp(first, **appearance), setup
 
@@ -123,7 +130,8 @@ def _find_kubeconfigs(explicit: str | None) -> tuple[Path, ...]:
     return kubeconfig_paths(explicit)
 
 
-def _build_hooks(speed: float) -> Hooks:
+def build_hooks(speed: float) -> Hooks:
+    """What the wizard's screens call to simulate clusters, deploy and watch. `speed` is that of simulated time."""
     from bevel_tui.ui.wizard.session import Hooks
 
     async def sandbox(contexts: list[str]) -> SimulatedClusters:
@@ -191,7 +199,7 @@ def _build_hooks(speed: float) -> Hooks:
         )
         app.push_screen(screen)
 
-    return Hooks(sandbox=sandbox, deploy=deploy, dashboard=dashboard, watch=watch)
+    return Hooks(sandbox=sandbox, deploy=deploy, dashboard=dashboard, watch=watch, demo=lambda app: app.exit(_TO_DEMO))
 
 
 def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:

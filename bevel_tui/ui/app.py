@@ -19,8 +19,10 @@ from textual.binding import Binding, BindingType
 from textual.filter import LineFilter
 from textual.screen import Screen
 
+from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.ui import signals
+from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.control_characters import ControlCharacterFilter
 from bevel_tui.ui.key_order import OrderedKeys
 from bevel_tui.ui.palette import Command, Commands
@@ -48,17 +50,25 @@ class BevelApp(OrderedKeys[int]):
     ENABLE_COMMAND_PALETTE = True
     ESCAPE_TO_MINIMIZE = False
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+q", "quit", "Quit", id="quit", tooltip="Quit. You must confirm if a run is active or answers are unsaved", priority=True),
+        Binding("q", "quit", "Quit", id="leave", tooltip="Quit"),
+        Binding("ctrl+q", "quit", "Quit", id="quit", tooltip="Quit", priority=True),
         Binding("ctrl+c", "help_quit", show=False, system=True),
         Binding("ctrl+p", "command_palette", "Commands", id="palette", tooltip="Find any command", show=False, priority=True),
     ]  # fmt: skip
 
     _harmless: ControlCharacterFilter
+    _filtered_for: object = None
 
     def get_line_filters(self) -> Sequence[LineFilter]:
         """Textual's filters, then the filter that removes control characters."""
         other_filters = tuple(super().get_line_filters())
-        if self._harmless.others != other_filters:
+        if self._filtered_for != (other_filters, self.theme):
+            self._filtered_for = (other_filters, self.theme)
+            if self.no_color:
+                from bevel_tui.ui.no_colour import FailureMarker
+
+                *first_filters, to_grey = other_filters
+                other_filters = (*first_filters, FailureMarker(self.current_theme), to_grey)
             self._harmless = ControlCharacterFilter(other_filters)
         return [self._harmless]
 
@@ -87,7 +97,9 @@ class BevelApp(OrderedKeys[int]):
         self._deaf: Callable[[], None] = lambda: None
         for own_theme in THEMES:
             self.register_theme(own_theme)
-        theme_name = theme or THEMES[0].name
+        self._theme_setting = theme
+        remembered = read_theme(theme)
+        theme_name = (remembered if remembered in self.available_themes else theme) or THEMES[0].name
         if theme_name not in self.available_themes:
             self._complaints.append(
                 f"There is no theme named {theme_name!r}. The command palette (Ctrl+P) lists the themes."
@@ -95,7 +107,8 @@ class BevelApp(OrderedKeys[int]):
             theme_name = THEMES[0].name
         self._set_first_theme(theme_name)
         if keymap:
-            self.set_keymap({name: keys.replace(" ", "") for name, keys in keymap.items()})
+            completed = complete_keymap(keymap)
+            self.set_keymap({name: keys for name, keys in completed.items() if keys != DEFAULTS.get(name)})
 
     def _set_first_theme(self, theme_name: str) -> None:
         """Set the first theme directly. Textual's setter would read every style twice before the first paint."""
@@ -107,6 +120,19 @@ class BevelApp(OrderedKeys[int]):
         self.set_class(True, f"-theme-{theme_name}", update=False)
         self.stylesheet.set_variables(self.get_css_variables())
         self._refresh_truecolor_filter(self.ansi_theme)
+
+    def action_change_theme(self) -> None:
+        """Offer the themes, ours first."""
+        names = dict.fromkeys((*(own.name for own in THEMES), *sorted(self.available_themes)))
+        self.search_commands([(name, partial(self.choose_theme, name)) for name in names], placeholder="Choose a theme")
+
+    def choose_theme(self, name: str) -> None:
+        """Use a theme now and in later sessions."""
+        self.theme = name
+        try:
+            save_theme(name, self._theme_setting)
+        except OSError as error:
+            self.notify(f"{error.filename}: {error.strerror}", title="The theme was not saved", severity="warning")
 
     def use_few_colours(self) -> None:
         """Replace our themes with those for a terminal with 16 colours."""
@@ -145,7 +171,7 @@ class BevelApp(OrderedKeys[int]):
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         """The palette's commands that work on every screen."""
-        yield SystemCommand("Theme", "Choose the colours", self.action_change_theme)
+        yield SystemCommand("Theme", "Choose the colours. The choice is kept", self.action_change_theme)
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_picture)
         yield SystemCommand("Quit", "Leave bevel-tui", self.action_quit)
         for session in self.sessions:

@@ -33,9 +33,6 @@ from bevel_tui.ui.palette import Command, Places
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.header import Header
 
-#: ids of the keys that all screens have
-_ON_EVERY_SCREEN = frozenset({"back", "filter", "go", "help", "jump", "palette", "quit"})
-
 
 class BaseScreen(Screen[None]):
     """A screen with header, help line and key footer. Subclasses give `heading` and `body`."""
@@ -51,8 +48,8 @@ class BaseScreen(Screen[None]):
     ]
     VERTICAL_BREAKPOINTS = [(0, "-low"), (30, "-tall")]  # noqa: RUF012
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "back", "Back", id="back", tooltip="Go back. Nothing is lost"),
-        Binding("question_mark,f1", "help", "Help", id="help", tooltip="Show help and shortcuts for this screen"),
+        Binding("escape", "back", "Back", id="back", tooltip="Go back"),
+        Binding("question_mark,f1", "help", "Help", id="help", tooltip="Show this help"),
         Binding(
             "slash", "open_filter", "Filter", show=False, id="filter", tooltip="Filter the list, or search the text"
         ),
@@ -62,7 +59,7 @@ class BaseScreen(Screen[None]):
             "jump",
             "Jump",
             id="jump",
-            tooltip="Label each field with a letter. Press a letter to go to its field",
+            tooltip="Jump to a field by a letter",
         ),
     ]
 
@@ -166,22 +163,9 @@ class BaseScreen(Screen[None]):
 
     def action_help(self) -> None:
         """Show help for the focused widget."""
-        from bevel_tui.ui.help_screen import HelpScreen
+        from bevel_tui.ui.help_screen import HelpScreen, group_keys
 
-        rows = []
-        listed_actions: set[str] = set()
-        for active in self.active_bindings.values():
-            binding = active.binding
-            # bindings without an id are those that Textual gives to every widget of the kind
-            if not binding.description or not binding.id or binding.action in listed_actions:
-                continue
-            listed_actions.add(binding.action)
-            keys = [b.binding for b in self.active_bindings.values() if b.binding.action == binding.action]
-            key_names = ", ".join(self.app.get_key_display(key) for key in keys[:3])
-            rows.append((key_names, active.tooltip or binding.description, binding.id))
-        # the keys of this screen come first
-        rows.sort(key=lambda row: row[2] in _ON_EVERY_SCREEN)
-        self.app.push_screen(HelpScreen(self.heading, help_of(self.focused), rows))
+        self.app.push_screen(HelpScreen(self.heading, help_of(self.focused), group_keys(self)))
 
     def action_jump(self) -> None:
         """Show a letter on every widget that can take the focus."""

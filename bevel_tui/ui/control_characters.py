@@ -26,11 +26,11 @@ class ControlCharacterFilter(LineFilter):
 
     def __init__(self, others: Sequence[LineFilter]) -> None:
         super().__init__()
-        self.others = tuple(others)
+        self._others = tuple(others)
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         """The filtered line."""
-        for line_filter in self.others:
+        for line_filter in self._others:
             segments = line_filter.apply(segments, background)
         if _CONTROLS.search("".join([segment.text for segment in segments])) is None:
             return segments

@@ -1,84 +1,127 @@
-"""The demo: the usual screens with one line above them, which says what happens and which key leads on."""
+"""The demo: the usual screens with one line above them, which says what happens and which key leads on.
+
+It begins in the wizard. When the fault appears, the dashboard stays on the nodes and the guide does not name the cause: the user
+finds it as in a real incident.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import TYPE_CHECKING, Any, ClassVar, Literal
+from typing import TYPE_CHECKING, ClassVar, Literal
 
 from textual.binding import Binding, BindingType
-from textual.screen import Screen
 from textual.widgets import Static
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.app import BevelApp
-from bevel_tui.ui.deployment.run_screen import DeployScreen
-from bevel_tui.ui.deployment.session import Deployment
+from bevel_tui.ui.dashboard.finding_screen import FindingScreen
+from bevel_tui.ui.widgets.dialog import show_error
+from bevel_tui.ui.wizard.start import StartScreen
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
+    from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
+    from bevel_tui.ui.wizard.session import Setup
 
-Stage = Literal["deploying", "deployed", "cut", "healed"]
+Stage = Literal["answering", "deploying", "deployed", "broken", "found", "healed"]
 
 _GUIDE: Mapping[Stage, str] = {
-    "deploying": "Demo 1/4: bevel-tui deploys Besu to two simulated clusters.",
-    "deployed": "Demo 2/4: a transaction went from east to west. Ctrl+N cuts the link.",
-    "cut": "Demo 3/4: a firewall parts the clusters. Find the cause; Ctrl+N removes it.",
-    "healed": "Demo 4/4: the firewall is gone, and the network recovers. Ctrl+N quits.",
+    "answering": "Demo 1/5: The answers are filled in. Ctrl+N goes on; Ctrl+R skips ahead.",
+    "deploying": "Demo 2/5: bevel-tui deploys the network to two simulated clusters.",
+    "deployed": "Demo 2/5: The network works. Ctrl+N breaks something.",
+    "broken": "Demo 3/5: Something broke. What? Press 1 for findings, Enter to open one.",
+    "found": "Demo 4/5: You found it: a firewall between the clusters. Ctrl+N removes it.",
+    "healed": "Demo 5/5: The firewall is gone. Watch the network recover; q quits.",
 }
+#: the finding that explains the demo's fault
+_CAUSE = "NET-PARTITION"
 
 
 class DemoApp(BevelApp):
-    """`set_partition` gets the sandbox's kubeconfig and whether the link is cut. `build_dashboard` gets the network and that kubeconfig."""
+    """`answers` fill the wizard. `set_partition` gets the sandbox's kubeconfig and whether the link is cut.
+    `build_dashboard` gets the network and that kubeconfig.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="demo.next", tooltip="Go on with the demo", priority=True)
     ]
-    DEFAULT_CSS = "#guide { height: auto; padding: 0 1; background: $primary; color: $text; text-style: bold; }"
+    DEFAULT_CSS = "#guide { height: auto; padding: 0 1; background: $primary; color: $background; text-style: bold; }"
 
     def __init__(
         self,
-        deployment: Deployment,
+        setup: Setup,
+        answers: Network,
         *,
         set_partition: Callable[[str, bool], Awaitable[None]],
-        build_dashboard: Callable[[Network, str], Screen[Any]],
+        build_dashboard: Callable[[Network, str], DashboardScreen],
         theme: str | None = None,
         keymap: Mapping[str, str] | None = None,
     ) -> None:
-        super().__init__(DeployScreen(deployment), theme=theme, keymap=keymap)
+        self._start = StartScreen(setup, clusters=False)
+        super().__init__(self._start, theme=theme, keymap=keymap)
+        self._answers = answers
         self._set_partition, self._build_dashboard = set_partition, build_dashboard
-        self.stage: Stage = "deploying"
+        self._dashboard: DashboardScreen | None = None
+        self.stage: Stage = "answering"
 
     def on_ready(self) -> None:
+        self._start.open_sandbox(self._answers)
         self.set_interval(0.2, self._show_guide)
 
+    @property
+    def _deployed(self) -> tuple[Network, RunOptions] | None:
+        return next((session.deployed for session in reversed(self.sessions) if session.deployed), None)
+
+    def _find_stage(self) -> Stage:
+        if self.stage in ("answering", "deploying") and self.sessions:
+            return "deploying" if self._deployed is None else "deployed"
+        if self.stage == "broken" and isinstance(self.screen, FindingScreen) and self.screen.finding.code == _CAUSE:
+            return "found"
+        return self.stage
+
     def _show_guide(self) -> None:
-        if self.stage == "deploying" and self.sessions and self.sessions[0].deployed is not None:
-            self.stage = "deployed"
+        if (stage := self._find_stage()) != self.stage:
+            self.stage = stage
             self.screen.refresh_bindings()
         text = _GUIDE[self.stage]
         for guide in self.screen.query("#guide").results(Static):
             if guide.content != text:
                 guide.update(text)
             return
-        for body in self.screen.query("#body"):
+        for body in self.screen.query("#body") if self.screen is not self._start else ():
             body.mount(Static(text, id="guide"), before=0)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """The demo goes on only with a running network."""
-        return self.stage != "deploying" if action == "next" else super().check_action(action, parameters)
+        """Leave Ctrl+N to the wizard until the network runs."""
+        if action == "next":
+            return self.stage not in ("answering", "deploying")
+        return super().check_action(action, parameters)
 
     async def action_next(self) -> None:
-        """Cut the link, restore it, or quit."""
-        deployed = self.sessions[0].deployed
+        """Cut the link, restore it, or quit. A user who does not want to search can go on, too."""
+        deployed = self._deployed
         if deployed is None or self.stage == "healed":
-            self.exit(0)
+            await self.action_quit()
             return
         network, kubeconfig = deployed[0], str(deployed[1].kubeconfig)
         try:
             await self._set_partition(kubeconfig, self.stage == "deployed")
         except BevelError as error:
-            self.notify(error.remedy, title=error.message, severity="error")
+            show_error(self, error)
             return
-        if self.stage == "deployed":
-            self.push_screen(self._build_dashboard(network, kubeconfig))
-        self.stage = "cut" if self.stage == "deployed" else "healed"
+        if self._dashboard is None:
+            self._dashboard = self._build_dashboard(network, kubeconfig)
+            await self.push_screen(self._dashboard)
+        elif self._dashboard in self.screen_stack:
+            self.return_to(self._dashboard)
+        self.stage = "broken" if self.stage == "deployed" else "healed"
+        if self._dashboard in self.screen_stack:
+            self._dashboard.action_tab("nodes")
+
+    async def action_quit(self) -> None:
+        """Quit without a question unless a run is active: the demo has nothing to lose."""
+        if any(session.running for session in self.sessions):
+            await super().action_quit()
+        else:
+            self.exit(0)

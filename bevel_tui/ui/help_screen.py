@@ -1,26 +1,74 @@
-"""The dialog that F1 opens: the whole help of the focused widget, and the keys."""
+"""The dialog that ? and F1 open: the keys of the screen, grouped by the panel in which they work, and the help of the
+focused widget. The id of a binding decides its group, so a new key needs no entry here.
+"""
 
 from __future__ import annotations
 
-from typing import ClassVar
+from itertools import zip_longest
+from typing import Any, ClassVar, NamedTuple
 
+from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
-from textual.screen import ModalScreen
+from textual.screen import ModalScreen, Screen
 from textual.widgets import Static
 
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.ui.themes import content_spans
-from bevel_tui.views.run_panels import wrap
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas, wrap
 
-#: width of the help dialog in cells, as in styles.tcss
-_WIDTH = 76
+#: cells of the dialog with one column and with two, and those that its border, padding and scrollbar take
+_NARROW, _WIDE, _FRAME = 76, 128, 8
+
+#: the groups in their order, each with ids or first words of ids. The empty title stands for that of the screen
+_GROUPS: dict[str, str] = {
+    "Selected row": "dashboard.yaml dashboard.events dashboard.logs dashboard.act dashboard.object dashboard.root",
+    "": "",
+    "Network": "network dashboard.manage dashboard.ledger dashboard.connect dashboard.adopt",
+    "Tabs": "dashboard.findings dashboard.tab-checks dashboard.matrix dashboard.timeline dashboard.places "
+    "dashboard.nodes panel review.document review.plan review.needs review.command review.changes",
+    "Wizard": "wizard",
+    "Logs": "logs dashboard.previous",
+    "Drawing": "map",
+    "Lists and texts": "table tree hosts lines",
+    "Fields": "choice form",
+    "Everywhere": "back filter go help jump palette leave quit",
+}
+_TITLES = {name: title for title, names in _GROUPS.items() for name in names.split()}
+
+
+class KeyRow(NamedTuple):
+    """The keys of an action, what it does, and its name in the keymap."""
+
+    keys: str
+    description: str
+    name: str
+
+
+def group_keys(screen: Screen[Any]) -> dict[str, list[KeyRow]]:
+    """The keys that work on a screen now, by the titles of their groups."""
+    by_action: dict[str, list[Binding]] = {}
+    for active in screen.active_bindings.values():
+        binding = active.binding
+        # bindings without an id are those that Textual gives to every widget of the kind
+        if binding.description and binding.id and binding.key != NO_KEY:
+            by_action.setdefault(binding.action, []).append(binding)
+    groups: dict[str, list[KeyRow]] = {title: [] for title in _GROUPS}
+    for bindings in by_action.values():
+        first, name = bindings[0], str(bindings[0].id)
+        keys = " ".join(screen.app.get_key_display(binding) for binding in bindings[:3])
+        names = ", ".join(dict.fromkeys(str(binding.id) for binding in bindings))
+        title = _TITLES.get(name) or _TITLES.get(name.partition(".")[0], "")
+        groups[title].append(KeyRow(keys, first.tooltip or first.description, names))
+    return {title: rows for title, rows in groups.items() if rows}
 
 
 class HelpScreen(ModalScreen[None]):
-    """Help for the focused widget, and all keys that work there."""
+    """`groups` come from `group_keys`; `text` is the help of the focused widget."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,f1,question_mark,q", "dismiss", "Close", id="help.close"),
@@ -29,37 +77,55 @@ class HelpScreen(ModalScreen[None]):
         Binding("down,j", "scroll(1)", show=False, id="help.down"),
     ]
 
-    def __init__(self, title: str, text: str, keys: list[tuple[str, str, str]]) -> None:
-        """`keys` are rows of key, action, and name in the keymap."""
+    def __init__(self, title: str, text: str, groups: dict[str, list[KeyRow]]) -> None:
         super().__init__()
-        self._heading, self._text, self._keys = title, text, keys
+        self._heading, self._text, self._groups = title, text, groups
         self._shows_names = False
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="help", classes="dialog"):
             if self._text:
                 yield Static(Content(self._text), classes="prose")
-            yield Static(self._key_table(), id="help-keys")
+            yield Static(self._draw_keys(), id="help-keys")
 
     def on_mount(self) -> None:
         box = self.query_one("#help")
+        box.styles.width = self._choose_width()
         box.border_title = f"Help: {self._heading}" if self._heading else "Help"
-        box.border_subtitle = "n shows the names for your keymap, Esc closes"
+        box.border_subtitle = link_keys(("n", "Show the names for your keymap"), ("escape", "Close"))
 
-    def _key_table(self) -> Content:
-        width = max((len(key) for key, _, _ in self._keys), default=0)
-        canvas = Canvas(min(_WIDTH, self.app.size.width * 96 // 100) - 8)
-        rows: list[Content] = [Content.styled("Keys", "bold")]
-        for key, description, name in self._keys:
-            setting_name = (f"  {name}" if self._shows_names else "", "dim")
-            lines = wrap(canvas, (f"{key:<{width}}", "title"), f"  {description}", setting_name, hang=width + 2)
-            rows += [Content.assemble(*content_spans(line)) for line in lines]
-        return Content("\n").join(rows)
+    def _choose_width(self) -> int:
+        room = self.app.size.width * 96 // 100
+        return min(room, _WIDE if room >= 110 else _NARROW)
+
+    def _draw_keys(self) -> Content:
+        width = self._choose_width() - _FRAME
+        has_two_columns = width > _NARROW
+        canvas = Canvas(width // 2 - 2 if has_two_columns else width)
+        blocks = [self._draw_group(title, rows, canvas) for title, rows in self._groups.items()]
+        left: list[Line] = []
+        right: list[Line] = []
+        for block in blocks:
+            is_left_full = has_two_columns and left and 2 * len(left) + len(block) > sum(map(len, blocks))
+            (right if right or is_left_full else left).extend(block)
+        lines = [
+            (*one, (" " * (canvas.width + 4 - sum(cell_len(text) for text, _ in one)) if other else "", ""), *other)
+            for one, other in zip_longest(left[:-1], right[:-1], fillvalue=())
+        ]
+        return Content("\n").join(Content.assemble(*content_spans(line)) for line in lines)
+
+    def _draw_group(self, title: str, rows: list[KeyRow], canvas: Canvas) -> list[Line]:
+        width = max(cell_len(row.keys) for group in self._groups.values() for row in group)
+        lines: list[Line] = [((title or self._heading or "This screen", "bold"),)]
+        for keys, description, name in rows:
+            setting = (f"  {name}" if self._shows_names else "", "dim")
+            lines += wrap(canvas, (f"  {keys:<{width}}", "title"), f"  {description}", setting, hang=width + 4)
+        return [*lines, ()]
 
     def action_names(self) -> None:
         """Show or hide the name of each key in the keymap."""
         self._shows_names = not self._shows_names
-        self.query_one("#help-keys", Static).update(self._key_table())
+        self.query_one("#help-keys", Static).update(self._draw_keys())
 
     def action_scroll(self, lines: int) -> None:
         """Scroll by lines."""

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.certificate_list import expiry
+from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis
@@ -26,10 +27,12 @@ RENEWABLE = frozenset({"TLS-EXPIRING", "TLS-EXPIRED"})
 
 @dataclass(frozen=True, slots=True)
 class NetworkSummary:
-    """`health` counts the ready nodes. `attention` is the most urgent problem; empty if there is none."""
+    """`answer` says whether the ledger takes transactions. `health` counts the ready nodes.
+    `attention` is the most urgent problem; empty if there is none."""
 
     facts: NetworkFacts
     state: str
+    answer: str
     health: str
     attention: str
     details: str
@@ -71,14 +74,18 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
     details = (title, few(list(facts.clusters)), f"block {max(heights)}" if heights else "")
     health = f"{sum(node.state == 'ok' for node in nodes)}/{len(nodes)} nodes" if nodes else word(rows.state)
+    answer = next((line.summary for line in list_ledger_lines(snapshot)), "")
+    if rows.stopped or not answer:
+        answer = word("stopped") if rows.stopped else f"{health} ready"
     if rows.stopped:
         health, attention = (
             word("stopped"),
-            attention or "The ledger data is kept. Press Enter to resume the network, or to purge it.",
+            attention or "The ledger data is kept.",
         )
     return NetworkSummary(
         facts,
         rows.state,
+        answer,
         health,
         attention,
         " · ".join(filter(None, details)),

@@ -23,16 +23,16 @@ class About(NamedTuple):
 
 _DESCRIPTIONS = {
     "haproxy": (
-        "Recommended. Networks can share it.",
+        "Recommended. Several networks can share it",
         "80, 443, and the nodes' P2P ports, if any",
     ),
     "ambassador": (
-        "Presets call it ambassador.",
+        "The gateway that Bevel's own guides use",
         "80 or 443, and one P2P port for each node",
     ),
-    "gateway-api": ("Adds routes to a Gateway of Traefik, Envoy Gateway, Istio or Cilium.", "those of its listeners"),
-    "istio": ("A service mesh.", ""),
-    "none": ("One cluster; no outside access, no DNS.", "none"),
+    "gateway-api": ("Traefik, Envoy Gateway, Istio or Cilium", "those of its listeners"),
+    "istio": ("A service mesh", ""),
+    "none": ("One cluster, no outside access and no DNS", "none"),
 }
 GATEWAYS: Mapping[str, About] = {name: About(each.title, *_DESCRIPTIONS[name]) for name, each in facts.GATEWAYS.items()}
 
@@ -46,11 +46,27 @@ def name_gateway(gateway: str, edition: str | None = None) -> str:
     return GATEWAYS[gateway].title if gateway in GATEWAYS else gateway
 
 
-def platform_names() -> tuple[str, ...]:
-    """All platforms in the order of the wizard."""
+def group_platforms() -> dict[str, tuple[str, ...]]:
+    """All platforms in the order of the wizard, by a heading that says how far they were tried."""
+    from bevel_tui.platforms.common.trials import TRIED_VERSIONS
     from bevel_tui.platforms.registry import PLATFORMS
 
-    return tuple(PLATFORMS)
+    return {
+        "Tried on real nodes": tuple(name for name in PLATFORMS if name in TRIED_VERSIONS),
+        "Never run on real nodes": tuple(name for name in PLATFORMS if name not in TRIED_VERSIONS),
+    }
+
+
+def describe_trials(platform: str, version: str) -> tuple[bool, str]:
+    """Whether this version has run on real nodes, and a sentence about the versions that have."""
+    from bevel_tui.platforms.common.trials import TRIED_VERSIONS
+
+    tried = TRIED_VERSIONS.get(platform, ())
+    if not tried:
+        return False, "bevel-tui has deployed this ledger only to simulated clusters"
+    if version in tried:
+        return True, f"Version {version} has run on real nodes"
+    return False, f"Version {tried[-1]} has run on real nodes; {version} has not"
 
 
 @cache
@@ -85,20 +101,66 @@ def _reason_to_refuse(platform: str, gateway: str, clusters: int) -> str | None:
     return problems[0].message.replace(" (" + ", ".join(c.name for c in network.clusters) + ")", "")
 
 
-#: entries of the start screen: title and description
-WAYS: dict[str, tuple[str, str]] = {
-    "new": ("New network", "Choose clusters, a ledger and organizations, then deploy."),
-    "sandbox": (
-        "Try it without a cluster",
-        "Rehearse everything on two simulated clusters on this machine.",
+class Way(NamedTuple):
+    """An entry of the start screen. `help` fits beside the title; `steps` and `needs` are for the preview."""
+
+    heading: str
+    title: str
+    help: str
+    steps: tuple[str, ...]
+    needs: str
+    command: str
+
+
+_NEW, _RUNNING = "New network", "Running network"
+_ANSWER = "Choose a ledger, a gateway and the organizations."
+_WATCH = "Watch the deployment, and see which names and nodes answer."
+
+WAYS: dict[str, Way] = {
+    "new": Way(
+        _NEW, "In your clusters", "From the contexts of your kubeconfig",
+        ("Select clusters from your kubeconfig.", _ANSWER, "Review the plan. No cluster changes before you confirm it.", _WATCH),
+        "a kubeconfig, and a load balancer for each gateway", "bevel-tui deploy --preset FILE",
     ),
-    "local": ("Create clusters on this machine", "Run a real network in containers. Needs kind, and docker or podman."),
-    "open": ("Open a preset", "Continue with a saved preset, or start from an example."),
-    "adopt": (
-        "Adopt a running network",
-        "For networks deployed with Bevel's playbooks, Flux or Helm. Does not change your clusters.",
+    "sandbox": Way(
+        _NEW, "In simulated clusters", "Needs no cluster and no container",
+        ("bevel-tui simulates two clusters on this machine.", _ANSWER, _WATCH, "Break something, and repair it in the dashboard."),
+        "nothing. The clusters end when you quit", "bevel-tui deploy --preset FILE --sandbox",
     ),
-    "import": ("Import network.yaml", "Convert a Bevel Ansible playbook configuration."),
-    "restore": ("Restore a backup", "Bring back an organization's keys and data, also into a new cluster."),
-    "dashboard": ("Dashboard", "Watch a running network, find problems and repair them."),
-}
+    "local": Way(
+        _NEW, "On this machine", "Real nodes in kind clusters",
+        (_ANSWER, "bevel-tui creates two kind clusters, with DNS and load balancers.", _WATCH),
+        "kind, and docker or podman", "bevel-tui deploy --preset FILE --local",
+    ),
+    "open": Way(
+        _NEW, "From a preset", "Your saved answers, or an example",
+        ("Choose a file or an example.", "Review it, and change what you like.", "Deploy it. For a network that runs, you see the changes first."),
+        "a preset; the examples come with bevel-tui", "bevel-tui presets",
+    ),
+    "import": Way(
+        _NEW, "From network.yaml", "The input of Bevel's playbooks",
+        ("Choose the file.", "bevel-tui converts it, and lists what a preset cannot express.", "Review the result, then save or deploy it."),
+        "a network.yaml of Bevel", "bevel-tui import network.yaml",
+    ),
+    "dashboard": Way(
+        _RUNNING, "Open the dashboard", "Find problems, and repair them",
+        ("See whether each ledger takes transactions.", "Follow a problem to its cause, its events and its logs.", "Repair it. Each repair asks first."),
+        "a network that bevel-tui has deployed or adopted", "bevel-tui dashboard",
+    ),
+    "adopt": Way(
+        _RUNNING, "Adopt one", "Deployed with Helm, Flux or Ansible",
+        ("bevel-tui looks for Bevel's releases in your clusters.", "It describes them as a preset, and changes nothing.", "Review the preset, and save it."),
+        "the right to read the releases", "bevel-tui adopt",
+    ),
+    "restore": Way(
+        _RUNNING, "Restore a backup", "Keys and data, also into a new cluster",
+        ("Choose the backup and its key.", "bevel-tui restores the organization's keys and volumes.", "Review the changes, then deploy its nodes."),
+        "a backup, and its private key", "bevel-tui restore FILE --key KEY-FILE",
+    ),
+    "demo": Way(
+        "New to bevel-tui?", "Take the tour", "Deploy, break and repair a network",
+        ("Walk through the wizard, whose answers are filled in.", "Deploy to two simulated clusters.",
+         "Something breaks. Find the cause in the dashboard.", "Remove the cause, and watch the network recover."),
+        "nothing but a few minutes", "bevel-tui demo",
+    ),
+}  # fmt: skip

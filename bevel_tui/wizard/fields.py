@@ -5,7 +5,6 @@ A field converts typed text into a value and back. It does not validate: `wizard
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass
 from functools import cache
 from typing import Any, Literal
@@ -13,6 +12,7 @@ from typing import Any, Literal
 from bevel_tui.network import schema
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.wizard.labels import Label, find_label, find_question
 
 Kind = Literal["choice", "text", "number", "flag", "secret", "list", "map"]
 
@@ -21,7 +21,8 @@ _LABELS = {
     "api_version": "Format",
     "ca": "CA certificate",
     "ca_admin": "CA admin password",
-    "chain_id": "Chain id",
+    "chain_id": "Chain ID",
+    "evm_version": "EVM version",
     "class": "StorageClass",
     "cli": "CLI",
     "context": "Context",
@@ -37,14 +38,15 @@ _LABELS = {
     "path": "Folder",
     "repository": "Helm repository",
     "server": "Server",
+    "state": "Deployed",
     "ttl": "TTL in seconds",
     "type": "Type",
     "block_period": "Block period",
 }
 #: fields whose name means something else in another section
 _LABELS_AT: dict[YamlPath, str] = {
-    ("name",): "Network",
-    ("platform", "type"): "Platform",
+    ("name",): "Network name",
+    ("platform", "type"): "Ledger",
     ("gateway", "type"): "Gateway",
     ("dns", "mode"): "DNS mode",
     ("dns", "service"): "Service for names",
@@ -78,18 +80,13 @@ class Field:
         return "-".join(str(part) for part in self.path).replace("_", "-").replace("~", "switch")
 
     @property
-    def explained(self) -> dict[str, str]:
-        """The meaning of each choice, taken from `help` (``manual: you create the records; skip: ...``). Empty unless
-        `help` explains all of them.
-        """
-        if not self.choices:
-            return {}
-        names = "|".join(map(re.escape, self.choices))
-        parts = re.split(rf"(?:^|(?<=[;.]) )({names}): ", self.help)
-        explanations = {
-            name: explanation.strip(" ;.") for name, explanation in zip(parts[1::2], parts[2::2], strict=True)
-        }
-        return explanations if explanations.keys() == set(self.choices) else {}
+    def question(self) -> str:
+        """The question of a choice whose values are listed with their help. Empty for other fields."""
+        return find_question(self.path) if self.kind == "choice" else ""
+
+    def describe(self, value: str) -> Label:
+        """The label and the help of one of `choices`."""
+        return find_label(self.path, value)
 
     def show(self, value: Any) -> str:
         """A value as text; None is the empty text."""

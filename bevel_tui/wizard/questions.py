@@ -42,8 +42,8 @@ class Section:
     roots: tuple[str, ...] = ()
 
 
-def _new_switch(name: str, label: str, explanation: str) -> Field:
-    return Field((SWITCH, name), label, "choice", explanation, SWITCHES[name], SWITCHES[name][0])
+def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
+    return Field((SWITCH, name), label, "choice", "", SWITCHES[name], SWITCHES[name][0], advanced=advanced)
 
 
 # ---------------------------------------------------------------- clusters
@@ -55,7 +55,7 @@ def clusters(draft: Draft) -> tuple[Group, ...]:
         Group(
             str(draft.get(("clusters", i, "name"))),
             (
-                field(("clusters", i, "name")),
+                replace(field(("clusters", i, "name")), label="Name in the network"),
                 field(("clusters", i, "provider"), advanced=True),
                 field(("clusters", i, "storage", "class"), advanced=True),
             ),
@@ -76,10 +76,8 @@ def platform(draft: Draft) -> tuple[Group, ...]:
     names = [n for n in _settings_of(kind) if n not in ("type", *record.settings_not_asked)]
     names.sort(key=lambda name: name not in record.main_settings)
     settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
-    return (
-        Group("", (field(("name",)), field(("platform", "type")))),
-        Group("Settings", tuple(settings)),
-    )
+    settings.sort(key=lambda setting: (setting.advanced, bool(setting.question)))
+    return (Group("", (field(("platform", "type")), field(("name",)), *settings)),)
 
 
 def _settings_of(kind: str) -> list[str]:
@@ -102,11 +100,12 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
     if (kind != "none" and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
         first.append(field(("gateway", "p2p_ports"), advanced=True))
     if kind != "none" and not draft.by_address:
-        explanation = (
-            "domain: host names use your own domain, and you create the DNS records; address: host names "
-            "contain the gateway's address, so you do not need a domain"
-        )
-        first.insert(1, _new_switch("names", "Host names", explanation))
+        first.insert(1, _new_switch("names", "Host names"))
+        if not draft.has_address_names:
+            first[2:2] = [
+                replace(field(("clusters", i, "domain")), label=f"Domain of {draft.get(('clusters', i, 'name'))}")
+                for i in range(len(draft.clusters))
+            ]
     if draft.has_address_names:
         first.append(field(("dns", "service"), advanced=True))
     if kind != "none":
@@ -115,8 +114,6 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
     for i, cluster in enumerate(draft.clusters):
         cluster_fields: list[Field] = []
         if kind != "none":
-            if not (draft.by_address or draft.has_address_names):
-                cluster_fields.append(field(("clusters", i, "domain")))
             if kind != "gateway-api":
                 cluster_fields.append(_gateway_switch(i))
             if keys := draft.list_existing_keys(i):
@@ -132,20 +129,14 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
     return tuple(groups)
 
 
-#: the meaning of each answer to the question who may reach the network
-REACH = {
-    "everyone": "any address can connect to the gateways",
-    "ranges": "only the address ranges that you list can connect",
-    "token": "JSON-RPC needs TLS and a token",
-    "no-rpc": "the gateways do not publish JSON-RPC",
-}
+#: the answers to the question who may connect, the safest first
+_REACH = ("token", "ranges", "no-rpc", "everyone")
 
 
 def _ask_who_reaches(draft: Draft) -> list[Field]:
     has_rpc = record_of(draft.platform).narrows_rpc and bool(schema.at(("exposure", "rpc")))
-    answers = tuple(answer for answer in REACH if has_rpc or answer not in RPC_ANSWERS)
-    explanation = "; ".join(f"{answer}: {REACH[answer]}" for answer in answers)
-    asked = [replace(_new_switch("reach", "Who may reach it", explanation), choices=answers)]
+    answers = tuple(answer for answer in _REACH if has_rpc or answer not in RPC_ANSWERS)
+    asked = [replace(_new_switch("reach", "Access"), choices=answers)]
     if draft.reach != "everyone":
         ranges = field(("exposure", "source_ranges"), advanced=draft.reach != "ranges")
         asked.append(replace(ranges, label="Address ranges", example="203.0.113.0/24"))
@@ -155,8 +146,7 @@ def _ask_who_reaches(draft: Draft) -> list[Field]:
 
 
 def _gateway_switch(index: int) -> Field:
-    explanation = "install: bevel-tui installs a gateway; existing: the cluster already has a gateway, and you specify its Service"
-    return replace(_new_switch("edge", "Install or reuse", explanation), path=(SWITCH, "edge", index), advanced=True)
+    return replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
 
 
 # ---------------------------------------------------------------- organizations
@@ -232,63 +222,30 @@ def services(draft: Draft) -> tuple[Group, ...]:
             for i in range(len(draft.clusters)):
                 cluster_mode = field(("clusters", i, "dns"), advanced=True)
                 names.append(replace(cluster_mode, label=f"DNS of {draft.get(('clusters', i, 'name'))}"))
-        groups.append(Group("DNS", tuple(names)))
-    keys = [
-        _new_switch(
-            "keys",
-            "Stored in",
-            "secrets: in each organization's Kubernetes Secrets; vault: also in your HashiCorp Vault",
-        )
-    ]
+        groups.append(Group("", tuple(names)))
+    keys = [_new_switch("keys", "Keys")]
     if draft.get((SWITCH, "keys")) == "vault":
         keys += [field(("vault", key)) for key in ("address", "token")]
         keys += [field(("vault", key), advanced=True) for key in ("secret_engine", "ca")]
     images = [
+        _new_switch("images", "Registry login"),
         # a login alone moves no image
         field(("pods", "mirror"), advanced=draft.get((SWITCH, "images")) != "private"),
-        _new_switch("images", "Login", "public: the registry needs no login; private: pods log in with a pull secret"),
     ]
     if draft.get((SWITCH, "images")) == "private":
         images += [field(("registry", key)) for key in ("pull_secret", "server", "username", "password")]
     charts: list[Field] = []
-    sources = "path: a folder on this machine; repository: a Helm repository; oci: an OCI registry"
-    for switch, key, label, explanation in (
-        (
-            "charts",
-            "ledger",
-            "Ledger charts",
-            f"default: the charts of Bevel 1.3.0, or generated placeholder charts on simulated clusters; {sources}",
-        ),
-        (
-            "gateway-charts",
-            "gateways",
-            "Gateway charts",
-            f"default: the gateways' public repositories; {sources}",
-        ),
-    ):
-        switch_field = _new_switch(switch, label, explanation)
-        rare = key == "gateways"
-        charts.append(
-            Field(
-                switch_field.path,
-                label,
-                "choice",
-                explanation,
-                switch_field.choices,
-                switch_field.default,
-                advanced=rare,
-            )
-        )
+    for switch, key, label in (("charts", "ledger", "Ledger charts"), ("gateway-charts", "gateways", "Gateway chart")):
+        charts.append(_new_switch(switch, label, advanced=draft.get((SWITCH, switch)) == "default"))
         chosen = str(draft.get((SWITCH, switch)))
         if chosen != "default":
-            source = field(("charts", key, chosen))
-            charts.append(replace(source, label=f"{label}: {source.label}"))
+            charts.append(field(("charts", key, chosen)))
     groups += [
-        Group("Pods", (field(("pods", "size")),)),
-        Group("Keys", tuple(keys)),
-        Group("Images", tuple(images)),
+        Group("", (field(("pods", "size")),)),
+        Group("", tuple(keys)),
+        Group("", tuple(images)),
         *_monitoring(draft),
-        Group("Charts", tuple(charts)),
+        Group("", tuple(charts)),
         Group(
             "Checks and placement",
             (
@@ -306,14 +263,10 @@ def _monitoring(draft: Draft) -> tuple[Group, ...]:
     charts = record_of(draft.platform).planner().behaviours
     if not any(chart.endswith("monitoring") for chart in charts):
         return ()
-    explanation = (
-        "none: no Prometheus objects; prometheus: Prometheus in your clusters discovers the nodes and gets alert rules, "
-        "and Grafana gets a dashboard"
-    )
-    fields = [_new_switch("monitoring", "Monitoring", explanation)]
+    fields = [_new_switch("monitoring", "Monitoring")]
     if draft.get((SWITCH, "monitoring")) == "prometheus":
         fields.append(replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus"))
-    return (Group("Monitoring", tuple(fields)),)
+    return (Group("", tuple(fields)),)
 
 
 def nothing(_draft: Draft) -> tuple[Group, ...]:
@@ -322,20 +275,20 @@ def nothing(_draft: Draft) -> tuple[Group, ...]:
 
 
 SECTIONS: tuple[Section, ...] = (
-    Section("clusters", "Clusters", "Select the clusters to run the network on.", clusters, ("clusters",)),
-    Section("platform", "Platform", "Choose the ledger.", platform, ("name", "platform")),
-    Section("gateway", "Gateway", "Choose how external users reach the clusters.", gateway, ("gateway", "exposure")),
+    Section("clusters", "Clusters", "Which clusters does the network run on?", clusters, ("clusters",)),
+    Section("platform", "Ledger", "Which ledger do you need?", platform, ("name", "platform")),
+    Section("gateway", "Gateway", "Which gateway leads into each cluster?", gateway, ("gateway", "exposure")),
     Section(
         "organizations",
         "Organizations",
-        "List the members, their clusters and their nodes. The first member creates the ledger.",
+        "Who takes part, and with which nodes?",
         organizations,
         ("organizations",),
     ),
     Section(
         "services",
-        "Services",
-        "Set up DNS records, sizes, keys, images, monitoring and charts.",
+        "Options",
+        "DNS records, sizes, keys, images and monitoring",
         services,
         ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods"),
     ),
@@ -354,6 +307,7 @@ def unasked(draft: Draft) -> tuple[str, ...]:
         # the wizard asks for gateway and DNS only where they matter
         if path[0] not in ("apiVersion", "kind", "defaults", "gateway", "dns")
         and path[-1] not in ("context", "kubeconfig")
+        and path != ("exposure", "rpc")  # the switch `reach` answers it
     )
     return tuple(dict.fromkeys(unasked_parts))
 

@@ -25,24 +25,31 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
         deadline = time.monotonic() + 200
         while not all(text in picture(app) for text in texts):
             assert time.monotonic() < deadline, picture(app)
-            assert app.stage != "deploying" or app.sessions[0].running or app.sessions[0].deployed, picture(app)
             await asyncio.sleep(0.5)
         keep_picture(app, f"demo-{len(frames)}")
         frames.append(draw_picture(app, "bevel-tui demo"))
 
     async with running(app, (100, 30)) as pilot:
-        await pilot.press("ctrl+n")  # too early
-        await see("Demo 1/4", "simulated", "◐")
+        await see("Demo 1/5", "2 of 2 selected", "● ready")
+        await pilot.press("ctrl+n", "ctrl+n")
+        await see("Demo 1/5", "● Install HAProxy Ingress")
+        await pilot.press("ctrl+r")
+        await see("Demo 1/5", "Ready to deploy")
+        await pilot.press("ctrl+n")
+        await see("Demo 2/5", "simulated", "◐")
         await pilot.press("ctrl+c")
         await pilot.pause()
         assert "keep nothing" in picture(app)
         await pilot.press("k")
-        await see("Demo 2/4", "a transaction sent in east")
+        await see("Ctrl+N breaks something")
         await pilot.press("ctrl+n")
-        await see("Demo 3/4", "NET-PARTITION", "no connection")
+        await see("Demo 3/5", "takes no transactions", "Findings (1)")
+        assert "firewall" not in picture(app)
+        await pilot.press("1", "enter")
+        await see("Demo 4/5", "NET-PARTITION")
         await pilot.press("ctrl+n")
-        await see("Demo 4/4", "✓ takes transactions", "No problems")
-        await pilot.press("ctrl+n")
+        await see("Demo 5/5", "✓ takes transactions", "No problems")
+        await pilot.press("q")
     assert app.return_value == 0
     if os.environ.get("BEVEL_TUI_RECORD"):
         RECORDING.parent.mkdir(exist_ok=True)

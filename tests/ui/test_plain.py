@@ -70,12 +70,14 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
         ("Which clusters", [CLUSTERS[0].context, "west-admin"]),
         ("Domain", "east"),
         ("Domain", "east.acme.org"),
-        ("Platform", "fabric"),
+        ("Which ledger", "fabric"),
         ("How many", "no"),
         ("How many", "3"),
+        ("next?", "organizations"),
         ("Orderers", "many"),
         ("Orderers", "5"),
-        ("Stored in", "vault"),
+        ("next?", "services"),
+        ("keys stored", "vault"),
         ("Vault address", "http://localhost:8200"),
         ("Token", "hunter2"),
         ("Token", "env:VAULT_TOKEN"),
@@ -102,11 +104,19 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
 
 
 def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
-    person = Person(("Which clusters", ["kind-lab"]), ("Change advanced settings", True), ("next?", "leave"))
+    person = Person(
+        ("Which clusters", ["kind-lab"]), ("next?", "clusters"), ("Change advanced settings", True), ("next?", "leave")
+    )
     assert plain.run(setup, person, sandbox=False) == plain.Outcome("left")
     assert "Provider" in person.asked and "StorageClass" in person.asked
-    assert "Chain id" not in person.asked
+    assert "Chain ID" not in person.asked
     assert setup.draft.judge().network is not None
+
+
+def test_the_defaults_take_about_ten_questions(setup: Setup) -> None:
+    person = Person(("Which clusters", [CLUSTERS[0].context, "west-admin"]), ("Domain", "east.acme.org"))
+    assert plain.run(setup, person, sandbox=True).way == "deploy"
+    assert len(person.asked) <= 12, person.asked
 
 
 def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -> None:

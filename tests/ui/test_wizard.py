@@ -72,7 +72,6 @@ def shows(pilot: Pilot[Any], *words: str) -> None:
 async def two_clusters(pilot: Pilot[Any]) -> None:
     """From the start: a new network on the first two contexts."""
     await ready_now(pilot)
-    pilot.app.screen.query_one(OptionList).highlighted = 0
     await press(pilot, "enter")
     assert here(pilot) == "clusters"
     await press(pilot, "space", "down", "space")
@@ -191,7 +190,6 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
     app, setup = wizard(monkeypatch, tmp_path)
     async with running(app, (120, 40)) as pilot:
         await ready_now(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "ctrl+n")
         assert here(pilot) == "clusters"
         shows(pilot, "Select at least one cluster")
@@ -341,7 +339,6 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
     monkeypatch.setenv("REGISTRY_USER", "someone")
     async with running(app, (120, 60)) as pilot:
         await ready_now(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "space", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
         assert here(pilot) == "services"
         draft = setup.draft
@@ -370,7 +367,6 @@ async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, t
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "space", "ctrl+e")
         provider = app.screen.query_one("#field-clusters-0-provider")
         provider.focus()
@@ -382,7 +378,7 @@ async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, t
         assert setup.draft.get(("clusters", 0, "provider")) == "other"
         await press(pilot, "ctrl+n")
         consensus = app.screen.query_one("#field-platform-consensus")
-        await pilot.click(consensus, offset=(10, 0))
+        await pilot.click(consensus, offset=(10, 1))
         await ready_now(pilot)
         assert setup.draft.get(("platform", "consensus")) == "ibft2"
 
@@ -393,7 +389,6 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "space", "ctrl+n", "ctrl+n")
         shows(pilot, "No gateway", "No ports are exposed")
         await press(pilot, "home", "down", "down")
@@ -408,7 +403,6 @@ async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.Mon
     app, setup = wizard(monkeypatch, tmp_path, (replace(ready("kind-a"), gateways=found),))
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "space", "ctrl+n", "down", "ctrl+n", "home")
         setup.draft.set(("clusters", 0, "domain"), "a.example.org")
         network = setup.draft.judge().network
@@ -457,7 +451,7 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
     monkeypatch.setattr(api, "look", look)
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        assert app.screen.query_one(OptionList).get_option_at_index(0).id == "sandbox"
+        assert app.screen.query_one(OptionList).highlighted_option.id == "sandbox"
         await press(pilot, "enter")
         assert here(pilot) == "clusters"
         shows(pilot, "simulated", "[x]")
@@ -544,7 +538,6 @@ async def test_two_hundred_contexts(monkeypatch: pytest.MonkeyPatch, tmp_path: P
     app, setup = wizard(monkeypatch, tmp_path, [ready(f"cluster-{i:03}") for i in range(200)])
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await press(pilot, "enter", "ctrl+end", "space")
         shows(pilot, "cluster-199", "1 of 200 selected")
         assert setup.draft.contexts == ("cluster-199",)
@@ -562,7 +555,6 @@ async def test_the_first_paint_waits_for_no_cluster(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(api, "look", look)
     async with running(app, (120, 40)) as pilot:
         await settle(pilot)
-        pilot.app.screen.query_one(OptionList).highlighted = 0
         await pilot.press("enter")
         await settle(pilot)
         shows(pilot, "old-lab", "· pending", "0 of 6 selected")
@@ -591,8 +583,8 @@ async def test_colon_goes_from_the_start_to_its_entries(monkeypatch, tmp_path) -
         screen = pilot.app.screen
         assert isinstance(screen, StartScreen)
         places = {place.title: place.run for place in screen.places()}
-        assert {"New network", "Open a preset"} <= places.keys()
-        places["New network"]()
+        assert {"New network: In your clusters", "New network: From a preset"} <= places.keys()
+        places["New network: In your clusters"]()
         await settle(pilot)
         assert "Clusters" in picture(pilot.app)
 

@@ -57,9 +57,8 @@ def test_field_takes_label_choices_and_default_from_the_model() -> None:
 
 def test_every_switch_explains_each_of_its_choices() -> None:
     switches = [f for f in asked("besu") if f.path[0] == SWITCH or f.path == ("dns", "mode")]
-    assert all(f.explained.keys() == set(f.choices) for f in switches)
-    assert field(("dns", "mode")).explained["skip"] == "the deployment does not wait for DNS"
-    assert field(("platform", "consensus"), "besu").explained == {}
+    choices = [*switches, field(("dns", "mode")), field(("pods", "size")), field(("platform", "consensus"), "besu")]
+    assert all(each.describe(value).help for each in choices for value in each.choices)
 
 
 @pytest.mark.parametrize(

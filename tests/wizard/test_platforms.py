@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
+from bevel_tui.platforms.common.trials import TRIED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.wizard import choices as platforms
 
@@ -16,6 +19,14 @@ def test_only_what_rules_refuse_is_refused() -> None:
 
 
 def test_every_platform_and_gateway_is_told_of() -> None:
-    assert len(platforms.platform_names()) == 7
+    assert [len(names) for names in platforms.group_platforms().values()] == [4, 3]
     for about in (*PLATFORMS.values(), *platforms.GATEWAYS.values()):
         assert about.title and about.sentence.endswith(".")
+
+
+def test_only_versions_in_the_manuals_trials_count_as_tried():
+    trials = (Path(__file__).parents[2] / "docs" / "limits.md").read_text().partition("## Not tried")[0]
+    for name, record in PLATFORMS.items():
+        assert (name in TRIED_VERSIONS) == record.tried_on.startswith("real")
+        assert all(version in trials for version in TRIED_VERSIONS.get(name, ()))
+    assert [platforms.describe_trials("besu", version)[0] for version in ("26.8.0", "26.10.2")] == [True, False]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from functools import partial
 from typing import TYPE_CHECKING
 
 import click
@@ -22,10 +21,10 @@ apiVersion: bevel-tui/v1
 kind: Network
 name: demo
 platform: {type: besu, block_period: 2}
-gateway: {type: ambassador}
+gateway: {type: haproxy}
 clusters:
-  - {name: east, context: east, domain: east.example.test}
-  - {name: west, context: west, domain: west.example.test}
+  - {name: east, context: bevel-east, domain: east.example.test}
+  - {name: west, context: bevel-west, domain: west.example.test}
 organizations:
   - {name: maker, cluster: east, besu: {validators: 2, members: 0}}
   - {name: carrier, cluster: west, besu: {validators: 2, members: 0}}
@@ -39,7 +38,7 @@ PROBE = 5.0
 @click.command(cls=help_format.Command)
 @click.pass_context
 def command(ctx: click.Context, /) -> None:
-    """Deploy a network to two simulated clusters, send a transaction, cut the link between them, and see it recover.
+    """Walk through the wizard, deploy to two simulated clusters, find the cause of a fault, and see the network recover.
 
     The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints lines.
 
@@ -47,31 +46,41 @@ def command(ctx: click.Context, /) -> None:
     Examples:
       bevel-tui demo
     """
-    from bevel_tui.cli.demo.in_lines import print_demo, print_next_steps
+    from bevel_tui.cli.demo.in_lines import print_demo
     from bevel_tui.network.load import parse
-    from bevel_tui.output.choose_renderer import results
 
     shrink_tls_buffers()
     if not options.shows_screens():
         ctx.exit(asyncio.run(print_demo(parse(PRESET), SPEED)))
+    ctx.exit(run_screens())
+
+
+def run_screens() -> int:
+    """Show the demo on its screens, and return the exit code. Raises BevelError for invalid settings."""
+    from bevel_tui.cli.demo.in_lines import print_next_steps
+    from bevel_tui.network.load import parse
+    from bevel_tui.output.choose_renderer import results
+
     app = build_app(parse(PRESET))
     with api.terminal_taken():
         code = app.run()
     print_next_steps(results())
-    ctx.exit(code or 0)
+    return code or 0
 
 
 def build_app(network: Network) -> DemoApp:
     """The application with the demo's screens. Raises BevelError for invalid settings."""
     from bevel_tui import settings
     from bevel_tui.cli.dashboard import build_screen
-    from bevel_tui.sandbox.practice import set_partition, simulate_clusters
+    from bevel_tui.cli.setup import build_hooks
+    from bevel_tui.sandbox.practice import set_partition
     from bevel_tui.ui.demo import DemoApp
-    from bevel_tui.ui.deployment.session import Deployment
+    from bevel_tui.ui.wizard.session import Setup
 
-    clusters, chosen = partial(simulate_clusters, speed=SPEED), settings.load()
+    chosen = settings.load()
     return DemoApp(
-        Deployment(network=network, options=api.RunOptions(), clusters=clusters, rehearsal=True),
+        Setup(hooks=build_hooks(SPEED)._replace(demo=None)),
+        network,
         set_partition=lambda kubeconfig, is_cut: set_partition(kubeconfig, is_cut=is_cut),
         build_dashboard=lambda deployed, kubeconfig: build_screen(
             api.watch([deployed], kubeconfig=kubeconfig, probe=PROBE),

@@ -1,11 +1,12 @@
-"""A choice on one line: all values side by side, with a mark on the chosen one.
+"""A choice among values, each with a label in the user's words.
 
-If they do not fit, only the chosen value is shown, between arrows. Enter then opens the list.
+`ListedChoice` has a line for each value, with its help. `Choice` has all labels on one line; if they do not fit, it shows
+only the chosen one, and Enter opens the list.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -20,7 +21,9 @@ from textual.widget import Widget
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from bevel_tui.ui.widgets.options import Options
+from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.ui.widgets.options import Options, draw_radio
+from bevel_tui.wizard.labels import Label
 
 
 class Choice(Widget, can_focus=True):
@@ -53,8 +56,17 @@ class Choice(Widget, can_focus=True):
             super().__init__()
             self.choice = choice
 
-    def __init__(self, choices: Sequence[str], value: str, *, optional: bool = False, id: str | None = None) -> None:
+    def __init__(
+        self,
+        choices: Sequence[str],
+        value: str,
+        *,
+        describe: Callable[[str], Label] = Label,
+        optional: bool = False,
+        id: str | None = None,
+    ) -> None:
         super().__init__(id=id)
+        self.describe = describe
         self.choices = tuple(choices)
         self.value = value
         self._optional = optional
@@ -74,7 +86,7 @@ class Choice(Widget, can_focus=True):
         column = 0
         for choice in self.choices:
             chosen = choice == self.value
-            text = f"{'●' if chosen else '○'} {choice}"
+            text = f"{'●' if chosen else '○'} {self.describe(choice).title}"
             style = ("bold $block-cursor-foreground on $block-cursor-background" if here else "bold") if chosen else ""
             self._spans.append((column, column + cell_len(text), choice))
             parts += [(text, style or "$text-muted"), "  "]
@@ -83,7 +95,7 @@ class Choice(Widget, can_focus=True):
             return Content.assemble(*parts)
         self._spans = []
         position = f"{self.choices.index(self.value) + 1} of " if self.value in self.choices else ""
-        value_text = f"‹ {self.value or 'choose'} ›"
+        value_text = f"‹ {self.describe(self.value).title or 'choose'} ›"
         style = "bold $block-cursor-foreground on $block-cursor-background" if here else "bold"
         return Content.assemble(
             (value_text, style), (f"  {position}{len(self.choices)}, Enter shows all", "$text-muted")
@@ -92,7 +104,7 @@ class Choice(Widget, can_focus=True):
     def on_click(self, event: events.Click) -> None:
         """Choose the clicked value."""
         for start, end, choice in self._spans:
-            if start <= event.x < end:
+            if start <= event.x - self.gutter.left < end:
                 self._choose_value(choice)
                 return
         if not self._spans:
@@ -114,7 +126,7 @@ class Choice(Widget, can_focus=True):
             if value is not None:
                 self._choose_value(value)
 
-        self.app.push_screen(ChoiceList(self.choices, self.value), chosen)
+        self.app.push_screen(ChoiceList(self.choices, self.value, describe=self.describe), chosen)
 
     def action_clear(self) -> None:
         """Remove the answer, so that the default applies."""
@@ -130,21 +142,86 @@ class Choice(Widget, can_focus=True):
             self.post_message(self.Changed(self, value))
 
 
+class ListedChoice(Choice):
+    """Up and Down move a cursor without choosing, so that the user can pass through a form and change nothing."""
+
+    def __init__(self, choices: Sequence[str], value: str, *, describe: Callable[[str], Label], id: str) -> None:
+        super().__init__(choices, value, describe=describe, id=id)
+        #: the value under the cursor, while it is not the chosen one
+        self._pointed: str | None = None
+
+    def render(self) -> Content:
+        """Draw a line for each value."""
+        lines = []
+        for choice in self.choices:
+            line = draw_radio(*self.describe(choice), is_chosen=choice == self.value)
+            if self.has_focus and choice == (self._pointed or self.value):
+                line = Content.styled(
+                    line.plain.ljust(self.size.width), "$block-cursor-foreground on $block-cursor-background"
+                )
+            lines.append(line)
+        return Content("\n").join(lines)
+
+    def move_cursor(self, by: int) -> bool:
+        """Point at the value above or below. Returns False at the ends of the list."""
+        current = self._pointed or self.value
+        index = self.choices.index(current) + by if current in self.choices else 0
+        if not 0 <= index < len(self.choices):
+            return False
+        self._pointed = self.choices[index]
+        self.screen.scroll_to_widget(self, animate=False)
+        self.refresh()
+        return True
+
+    def on_blur(self) -> None:
+        """Return the cursor to the chosen value."""
+        self._pointed = None
+
+    def on_click(self, event: events.Click) -> None:
+        """Choose the clicked value."""
+        event.prevent_default()
+        if event.y < len(self.choices):
+            self._choose_value(self.choices[event.y])
+
+    def action_step(self, by: int) -> None:
+        """Choose the value under the cursor. If it is chosen already, choose the previous or next one."""
+        if self._pointed not in (None, self.value):
+            self._choose_value(str(self._pointed))
+        else:
+            super().action_step(by)
+
+    def action_open(self) -> None:
+        """Choose the value under the cursor. If it is chosen already, accept it."""
+        if self._pointed not in (None, self.value):
+            self._choose_value(str(self._pointed))
+        else:
+            self.post_message(self.Accepted(self))
+
+    def _choose_value(self, value: str) -> None:
+        self._pointed = None
+        self.refresh()
+        super()._choose_value(value)
+
+
 class ChoiceList(ModalScreen[str | None]):
     """The list of all values. Returns the chosen one, or None for Esc."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "dismiss(None)", "Back", id="choice.back")]
 
-    def __init__(self, choices: Sequence[str], value: str, *, title: str = "") -> None:
+    def __init__(
+        self, choices: Sequence[str], value: str, *, title: str = "", describe: Callable[[str], Label] = Label
+    ) -> None:
         super().__init__()
+        self._describe = describe
         self._choices, self._value, self._heading = tuple(choices), value, title
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(classes="dialog", can_focus=False):
-            yield Options(*(Option(Content(choice)) for choice in self._choices), compact=True)
+            yield Options(*(Option(Content(self._describe(choice).title)) for choice in self._choices), compact=True)
 
     def on_mount(self) -> None:
         self.query_one(".dialog").border_title = Content(self._heading)
+        self.query_one(".dialog").border_subtitle = link_keys(("escape", "Back"))
         options = self.query_one(OptionList)
         options.highlighted = self._choices.index(self._value) if self._value in self._choices else 0
         options.focus()

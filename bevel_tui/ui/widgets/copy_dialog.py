@@ -14,6 +14,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.ui.widgets.options import Options
 
 
@@ -40,7 +41,7 @@ class CopyDialog(ModalScreen[None]):
     def on_mount(self) -> None:
         box = self.query_one("#copying")
         box.border_title = "Copy"
-        box.border_subtitle = "Enter: copy · s: save to a file · Esc: close"
+        box.border_subtitle = link_keys(("enter", "Copy"), ("s", "Save to a file"), ("escape", "Close"))
         self.query_one(OptionList).focus()
         self.query_one(OptionList).highlighted = 0
 

@@ -15,6 +15,8 @@ from textual.screen import ModalScreen
 from textual.widgets import Button, Static
 
 from bevel_tui.records.errors import BevelError
+from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.views.problems import format_problem, from_error
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,13 +60,13 @@ class Dialog(ModalScreen[str | None]):
     def on_mount(self) -> None:
         box = self.query_one(".dialog")
         box.border_title = self._heading
-        box.border_subtitle = "Esc goes back"
+        box.border_subtitle = link_keys(("escape", "Back"))
         self.call_after_refresh(self._mention_more)
 
     def _mention_more(self) -> None:
         """Say how to scroll, if the text is longer than the dialog. The answers stay visible."""
         if self.query_one(".told").max_scroll_y:
-            self.query_one(".dialog").border_subtitle = "Page Down scrolls, Esc goes back"
+            self.query_one(".dialog").border_subtitle = link_keys(("pagedown", "More"), ("escape", "Back"))
 
     def action_page(self, by: int) -> None:
         """Scroll the text."""
@@ -96,5 +98,4 @@ def ask_minutes(text: str) -> Dialog:
 
 def show_error(app: App[Any], error: BevelError) -> None:
     """Show an error with its remedy."""
-    lines = (error.message, *error.details, "", error.remedy)
-    app.push_screen(Dialog("Error", "\n".join(lines).strip(), (Answer("ok", "OK", "o"),)))
+    app.push_screen(Dialog("Error", format_problem(from_error(error)), (Answer("ok", "OK", "o"),)))

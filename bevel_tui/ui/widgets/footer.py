@@ -13,12 +13,13 @@ from textual.content import Content
 from textual.screen import Screen
 from textual.widget import Widget
 
+from bevel_tui.key_bindings import NO_KEY
+
 #: actions that are left out first if there is no room: all screens have them or they are rare, and F1 lists them
 _GIVE_WAY = (
     "jump",
     "shell",
     "go",
-    "quit",
     "open_filter",
     "review",
     "again",
@@ -30,7 +31,9 @@ _GIVE_WAY = (
 )
 #: the action that leads on comes first and is highlighted
 _MAIN = "next"
-_PALETTE = "command_palette"
+_PALETTE, _QUIT = "command_palette", "quit"
+#: below this width, the keys of the screen need the room of the palette's key
+_PALETTE_FROM = 100
 
 
 class _Key(NamedTuple):
@@ -80,11 +83,13 @@ class KeyFooter(Widget):
                 return -2
             if active.node is screen:
                 return screen_actions.index(active.binding.id)
-            return len(screen_actions) if active.node is self.app else -1
+            if active.node is self.app:  # of two keys for one action, the footer shows the first
+                return len(screen_actions) + len(active.binding.key)
+            return -1
 
         for _, binding, enabled, tooltip in sorted(screen.active_bindings.values(), key=place):
             action = binding.action.rpartition(".")[2]
-            if not binding.show and action != _PALETTE:
+            if binding.key == NO_KEY or (not binding.show and action != _PALETTE):
                 continue
             key_name = self.app.get_key_display(binding)
             key = _Key(binding.key, key_name, binding.description, action, enabled, tooltip or binding.description)
@@ -101,12 +106,14 @@ class KeyFooter(Widget):
         fitting = list(self._keys)
         givers = [key for name in _GIVE_WAY for key in self._keys if key.action.partition("(")[0] == name]
         while sum(key.width for key in fitting) > room and fitting:
-            fitting.remove(next((key for key in givers if key in fitting), fitting[-1]))
+            last = next((key for key in reversed(fitting) if key.action != _QUIT), fitting[-1])
+            fitting.remove(next((key for key in givers if key in fitting), last))
         return fitting
 
     def render(self) -> Content:
         """One line."""
-        right = self._palette.width if self._palette is not None else 0
+        palette = self._palette if self.size.width >= _PALETTE_FROM else None
+        right = palette.width if palette is not None else 0
         room = self.size.width - right
         parts: list[Content] = []
         self._spans = []
@@ -115,9 +122,9 @@ class KeyFooter(Widget):
             parts.append(self._draw_key(key, " "))
             self._spans.append((range(column, column + key.width), key))
             column += key.width
-        if self._palette is not None:
-            parts += [Content(" " * (room - column)), self._draw_key(self._palette, "▏")]
-            self._spans.append((range(room, self.size.width), self._palette))
+        if palette is not None:
+            parts += [Content(" " * (room - column)), self._draw_key(palette, "▏")]
+            self._spans.append((range(room, self.size.width), palette))
         return Content("").join(parts)
 
     def _draw_key(self, key: _Key, separator: str) -> Content:

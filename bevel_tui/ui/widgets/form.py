@@ -21,11 +21,13 @@ from textual.widgets import Input, Static
 
 from bevel_tui.records.preset_problem import Problem, YamlPath
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.choice import Choice
+from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.wizard.answers import Draft, Judgement
 from bevel_tui.wizard.fields import Field
 from bevel_tui.wizard.questions import Group
 
+#: cells for a label, as in wizard.tcss
+_LABEL_WIDTH = 28
 _PLACEHOLDERS = {
     "secret": "env:NAME or file:/path",
     "list": "values, separated by commas",
@@ -121,18 +123,22 @@ class FieldRow(Widget):
     """
 
     def __init__(self, field: Field, draft: Draft, answered: Callable[[FieldRow, str], None]) -> None:
-        super().__init__(classes="field")
+        super().__init__(classes="field -listed" if field.question else "field")
         self.field = field
         self._draft = draft
         self._complaint: tuple[Problem | None, tuple[bool, str] | None, str] = (None, None, "")
         self._problem: Static | None = None
-        if field.kind in ("choice", "flag"):
+        self.control: TypedField | Choice
+        name = f"field-{field.id}"
+        if field.question:
+            self.control = ListedChoice(field.choices, self._effective_answer(), describe=field.describe, id=name)
+        elif field.kind in ("choice", "flag"):
             choices = field.choices if field.kind == "choice" else ("yes", "no")
-            self.control: TypedField | Choice = Choice(
-                choices, self._effective_answer(), optional=field.default is None, id=f"field-{field.id}"
+            self.control = Choice(
+                choices, self._effective_answer(), describe=field.describe, optional=field.default is None, id=name
             )
         else:
-            self.control = TypedField(lambda text: answered(self, text), f"field-{field.id}")
+            self.control = TypedField(lambda text: answered(self, text), name)
             self._fill(self.control)
         with_help(self, help_text(field))
 
@@ -142,10 +148,16 @@ class FieldRow(Widget):
             yield self._problem
 
     def render(self) -> Content:
-        """Draw the label to the left of the control."""
-        if self.has_class("-wrong"):
-            return Content.styled(self.field.label, "bold $error")
-        return Content.styled(self.field.label, "bold $foreground" if self.has_focus_within else "$text-muted")
+        """Draw the question above the control, or the label to its left."""
+        is_wrong = self.has_class("-wrong")
+        if self.field.question:
+            return Content.styled(self.field.question, "bold $error" if is_wrong else "bold")
+        label = Content(f"  {self.field.label}").truncate(_LABEL_WIDTH, ellipsis=True)
+        return label.stylize("bold $error" if is_wrong else "bold" if self.has_focus_within else "$foreground")
+
+    def on_click(self) -> None:
+        """Focus the control after a click on its label."""
+        self.screen.set_focus(self.control)
 
     def on_descendant_focus(self) -> None:
         """Make the label bold while the field has the focus."""
@@ -173,8 +185,9 @@ class FieldRow(Widget):
 
     @property
     def _explain_choice(self) -> str:
-        """The meaning of the chosen value, if the field's description explains each value."""
-        return self.field.explained.get(self.control.value, "") if isinstance(self.control, Choice) else ""
+        """The help of the chosen value, unless the control shows it."""
+        is_inline = isinstance(self.control, Choice) and not self.field.question
+        return self.field.describe(self.control.value).help if is_inline else ""
 
     def follow(self) -> None:
         """Show the current answer. Text that the user is typing stays."""
@@ -239,10 +252,11 @@ def _resume_typing(widget: Widget) -> None:
 
 def help_text(field: Field) -> str:
     """The help of a field: its description and how to fill it in."""
-    explained = field.explained
-    paragraphs = [f"{field.label}: use Left and Right to choose." if explained else field.help or field.label]
-    if explained:
-        paragraphs.append("\n".join(f"{choice}: {meaning}." for choice, meaning in explained.items()))
+    paragraphs = [field.help or field.label]
+    if field.question:
+        values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
+        paragraphs = ["Click an answer, or move to it and press Space. Enter goes on."]
+        paragraphs += [field.help, values] if field.path[0] != "~" else []
     if field.kind == "secret":
         paragraphs.append(
             "Presets contain no secrets. Type env:NAME for an environment variable, or file:/path for a file. "
@@ -253,7 +267,7 @@ def help_text(field: Field) -> str:
     elif field.kind == "map":
         paragraphs.append("Type key=value. Separate multiple pairs with commas.")
     if field.default not in (None, "", False):
-        paragraphs.append(f"Default: {field.show(field.default)}.")
+        paragraphs.append(f"Default: {field.describe(field.show(field.default)).title}.")
     if field.kind not in ("choice", "flag"):
         paragraphs.append("Grey text is a suggestion. Type to replace it, or press Right to edit it.")
     if field.path[0] != "~":
@@ -366,7 +380,9 @@ class Form(VerticalScroll, can_focus=False):
 
     def _form_shape(self) -> Any:
         """Decides whether rows can be reused: the kinds and labels of the visible fields."""
-        rows = [[(f.kind, f.label) for f in self._visible_fields(group)] for group in self._groups]
+        rows = [
+            [(f.kind, f.label, f.question and f.choices) for f in self._visible_fields(group)] for group in self._groups
+        ]
         return [(bool(group.title), fields) for group, fields in zip(self._groups, rows, strict=True) if fields]
 
     async def toggle(self) -> None:
@@ -426,6 +442,8 @@ class Form(VerticalScroll, can_focus=False):
     def action_move(self, by: int) -> None:
         """Focus the field above or below. Above the first one is the list or table of the screen."""
         chain, focused = self.screen.focus_chain, self.screen.focused
+        if isinstance(focused, ListedChoice) and focused.move_cursor(by):
+            return
         index = chain.index(focused) + by if focused in chain else -1
         if 0 <= index < len(chain):
             self.screen.set_focus(chain[index])

@@ -71,7 +71,7 @@ class NetworkMap(Lines):
         self._draw()
 
     def _draw(self, *, has_focus: bool | None = None) -> None:
-        canvas = Canvas(max(20, self.app.size.width - 2), self._most_lines)
+        canvas = Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)
         is_marked = self.has_focus if has_focus is None else has_focus
         first = Part(self._drawing.clusters[0].name) if self._drawing.clusters else None
         marked = (self.selected or first) if is_marked and (self._marks_first or self._chosen) else None

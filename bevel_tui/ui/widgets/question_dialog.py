@@ -12,6 +12,8 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.widgets import Input, Static
 
+from bevel_tui.ui.widgets.key_links import link_keys
+
 
 class Question(NamedTuple):
     """`default` is the text with which the field begins. The answer to a `secret` question is not shown."""
@@ -67,12 +69,14 @@ class QuestionDialog(ModalScreen[list[str] | None]):
     def on_mount(self) -> None:
         box = self.query_one(".dialog")
         box.border_title = self._heading
-        box.border_subtitle = f"Enter {self._verb}, Esc goes back"
+        box.border_subtitle = link_keys(("enter", self._verb), ("escape", "goes back"))
         self.call_after_refresh(self._mention_more)
 
     def _mention_more(self) -> None:
         if self.query_one(".told").max_scroll_y:
-            self.query_one(".dialog").border_subtitle = f"Page Down scrolls, Enter {self._verb}, Esc goes back"
+            self.query_one(".dialog").border_subtitle = link_keys(
+                ("pagedown", "scrolls"), ("enter", self._verb), ("escape", "goes back")
+            )
 
     def action_page(self, by: int) -> None:
         """Scroll the text."""

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from contextlib import aclosing
+from dataclasses import replace
 from typing import ClassVar
 
 from rich.text import Text
-from textual import work
+from textual import events, work
 from textual.app import ComposeResult, SuspendNotSupported
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical
 from textual.content import Content
 from textual.coordinate import Coordinate
+from textual.message import Message
 from textual.widgets import DataTable, Static
 
 from bevel_tui import api
@@ -23,12 +25,31 @@ from bevel_tui.ui.widgets.table import Table
 from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, context_details
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.text_filter import is_match
 
 #: seconds for which answers are collected before they are drawn
 _TOGETHER = 0.05
-#: as in wizard.tcss: from this width on, the details stand beside the table and take this much of it
-_WIDE, _SIDE = 160, 64
+#: the width of a step, as in wizard.tcss
+_PAGE = 112
+
+
+class ContextTable(Table):
+    """The contexts. A click on a box ticks it, and so does a click on the row of the cursor. No click leaves the step."""
+
+    class Ticked(Message):
+        """The user wants to select or deselect the context under the cursor."""
+
+    def on_click(self, event: events.Click) -> None:
+        """Move the cursor to the clicked row, and tick it."""
+        event.prevent_default()
+        event.stop()
+        row, column = event.style.meta.get("row", -1), event.style.meta.get("column", -1)
+        if 0 <= row < self.row_count:
+            is_tick = row == self.cursor_row or column in (0, 1)  # the name is the label of the box
+            self.move_cursor(row=row)
+            if is_tick:
+                self.post_message(self.Ticked())
 
 
 class ClustersScreen(StepScreen):
@@ -56,16 +77,16 @@ class ClustersScreen(StepScreen):
 
     def content(self) -> ComposeResult:
         with Vertical(id="split"):
-            table = Table(id="contexts", panel=True)
-            table.border_title = "Clusters in your kubeconfig"
+            table = ContextTable(id="contexts", panel=True)
+            table.border_title = Content.styled(self.section.sentence, "bold")
             yield with_help(
                 table,
-                "Press Space to select each cluster that the network will run on.\n\n"
+                "Click a cluster, or press Space, to select it.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
             )
             with Vertical(id="side"):
-                yield Static("", id="about", classes="panel")
+                yield Static("", id="about")
                 yield Form(self.draft)
 
     def on_mount(self) -> None:
@@ -78,7 +99,7 @@ class ClustersScreen(StepScreen):
                 if earlier_row is None or earlier_row.server != row.server or not earlier_row.complete:
                     self.setup.learn(row)
         except BevelError as error:
-            refused = Content.assemble((error.message, "bold"), f"\n\n{error.remedy}")
+            refused = Content(format_problem(from_error(error)))
         self.setup.add_unknown()
         self._fill_table(column_widths(self._table_width(), self.setup.rows.values()))
         super().on_mount()
@@ -114,8 +135,7 @@ class ClustersScreen(StepScreen):
 
     def _table_width(self) -> int:
         """The table's width in cells, without border and scrollbar."""
-        width = self.app.size.width
-        return (width if width < _WIDE else width - _SIDE) - 6
+        return min(self.app.size.width, _PAGE) - 6
 
     def on_resize(self) -> None:
         """Choose the columns again for the new width."""
@@ -202,6 +222,10 @@ class ClustersScreen(StepScreen):
         else:
             await self.action_use()
 
+    async def on_context_table_ticked(self) -> None:
+        """Select or deselect the clicked cluster."""
+        await self.action_use()
+
     async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
         """Go to the next selected cluster; after the last one, to the next step."""
         event.stop()
@@ -222,7 +246,7 @@ class ClustersScreen(StepScreen):
         index = self._cluster_index()
         groups = self.section.groups(self.draft)
         form = self.query_one(Form)
-        await form.show(groups[index : index + 1] if index is not None else ())
+        await form.show([replace(groups[index], title="")] if index is not None else ())
         form.display = index is not None
         self.query_one("#about").set_class(index is None, "-alone")  # without fields, the details use their space
 
@@ -307,7 +331,11 @@ class ClustersScreen(StepScreen):
     def complaint(self) -> str | None:
         """Require at least one cluster, and valid answers for all selected ones."""
         if not self.draft.clusters:
-            return "Select at least one cluster: press Space on its row." if self.table.row_count else _PLAIN_NOTHING
+            return (
+                "Select at least one cluster: click its box, or press Space on its row."
+                if self.table.row_count
+                else _PLAIN_NOTHING
+            )
         message = super().complaint()
         if message:
             self._show_wrong()

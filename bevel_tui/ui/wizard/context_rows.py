@@ -19,6 +19,7 @@ _STATES = {
     "reachable": "● ready",
     "dead": "✗ unreachable",
 }
+_STATE_STYLES = {"reachable": "green", "login": "yellow", "dead": "bold red"}
 #: columns and their usual widths; numbered columns are left out if there is no room, the highest number first (the
 #: details below the table repeat them)
 _COLUMNS: tuple[tuple[str, int, int], ...] = (
@@ -29,7 +30,7 @@ _COLUMNS: tuple[tuple[str, int, int], ...] = (
     ("Provider", 9, 0),
     ("Nodes", 5, 0),
     ("Storage", 12, 3),
-    ("LB", 3, 1),
+    ("Balancer", 8, 1),
     ("Rights", 10, 2),
     ("Installed", 14, 5),
 )
@@ -38,8 +39,8 @@ _COLUMNS: tuple[tuple[str, int, int], ...] = (
 def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tuple[Text, ...]:
     """The cells of a context in these columns."""
     grey = "dim" if row.state in ("dead", "waiting") else ""
-    mark = Text("[x]" if used else "[ ]", style="bold" if used else grey)
-    state = Text(_state_text(row), style=grey)
+    mark = Text("[x]" if used else "[ ]", style="bold green" if used else grey)
+    state = Text(_state_text(row), style=_STATE_STYLES.get(row.state, grey))
     context = shortened(row.context, columns["Context"])
     if row.state == "dead":
         cells_by_column = {"Use": mark, "Context": Text(context, style=grey), "State": state}
@@ -67,7 +68,9 @@ def _context_facts(row: SurveyRow) -> dict[str, str]:
         "Provider": "simulated" if row.simulated else row.provider or "",
         "Nodes": "" if row.nodes is None else f"{row.ready_nodes}/{row.nodes}",
         "Storage": row.storage_class or ("none" if row.storage_classes is not None else ""),
-        "LB": {True: "yes", False: "no", None: "?" if row.complete else ""}[row.load_balancer],
+        "Balancer": {True: "yes", False: "no", None: "?" if row.complete and row.state == "reachable" else ""}[
+            row.load_balancer
+        ],
         "Rights": _rights_text(row),
         "Installed": _installed_text(row),
     }
@@ -119,8 +122,8 @@ def _installed_text(row: SurveyRow) -> str:
     return ", ".join(dict.fromkeys(parts))
 
 
-def context_details(row: SurveyRow, *, low: bool) -> Content | Facts:
-    """The details of a context. On a low terminal they share lines."""
+def context_details(row: SurveyRow, *, low: bool) -> Facts:
+    """The details of a context. A low terminal has fewer."""
     lines: list[tuple[str, str]] = [("server", row.server or "none")]
     if row.state == "dead":
         lines += [("cause", row.cause), ("remedy", row.remedy)]
@@ -132,15 +135,14 @@ def context_details(row: SurveyRow, *, low: bool) -> Content | Facts:
         lines += [("state", "waiting for a response")]
     else:
         took = f", responded in {row.seconds * 1000:.0f} ms" if row.seconds is not None else ""
-        lines += [("version", f"{row.version}{took}")]
-        if row.simulated:
-            lines += [("simulated", "on this machine; no containers run")]
+        provider = "simulated, without containers" if row.simulated else row.provider
+        lines += [
+            ("Kubernetes", f"{row.version}{f' ({provider})' if provider not in (None, '', 'plain') else ''}{took}")
+        ]
         if row.cpu is not None and row.memory is not None:
             lines += [
                 ("nodes", f"{row.ready_nodes} of {row.nodes} ready: {row.cpu:g} cores, {row.memory / 2**30:.0f} GiB")
             ]
-        if row.complete and not row.simulated:
-            lines += [("provider", row.provider or "unknown")]
         if row.storage_classes is not None:
             lines += [("storage", row.storage_class or "no default StorageClass: choose one in the advanced settings")]
         if row.complete:
@@ -162,10 +164,6 @@ def context_details(row: SurveyRow, *, low: bool) -> Content | Facts:
         lines += [("same as", ", ".join(row.same_as))]
     if row.insecure:
         lines += [("TLS", "the kubeconfig disables certificate verification")]
-    if low:
-        details = [(f"{name} ", text) for name, text in lines if name not in ("server", "version", "simulated")]
-        flow = [Content.assemble((name, "$text-muted"), text) for name, text in details]
-        return Content("\n").join(
-            [Content.assemble((row.context, "bold"), f"  {row.server}"), Content(" · ").join(flow)]
-        )
+    if low:  # the table has the others
+        lines = [line for line in lines if line[0] not in ("server", "Kubernetes")]
     return Facts(Content.styled(row.context, "bold"), lines)

@@ -15,6 +15,7 @@ from textual.screen import ModalScreen
 from textual.widgets import Input, Static
 from textual.widgets.option_list import Option
 
+from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.ui.widgets.options import Entry, Options
 
 
@@ -47,8 +48,9 @@ class FileDialog(ModalScreen[Path | None]):
     def on_mount(self) -> None:
         box = self.query_one(".dialog")
         box.border_title = self._heading
-        more = "Down opens the list, " if self._names else ""
-        box.border_subtitle = f"Enter accepts, Tab completes, {more}Esc goes back"
+        box.border_subtitle = link_keys(
+            ("enter", "Save" if self._saving else "Open"), ("tab", "Complete"), ("escape", "Back")
+        )
         self.set_focus(self.query_one(Input))
 
     def _options(self, typed: str) -> list[Option]:

@@ -1,19 +1,19 @@
-"""The step Gateway. It offers only what is possible; one line says why the other gateways are not."""
+"""The step Gateway. It offers only what is possible; its help says why the other gateways are not."""
 
 from __future__ import annotations
 
 from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import OptionList, Static
-from textual.widgets.option_list import Option
 
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.widgets.options import Options
+from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.views.state_labels import few
 from bevel_tui.wizard import choices
 from bevel_tui.wizard.answers import SWITCH
 from bevel_tui.wizard.fields import field
@@ -36,15 +36,14 @@ class GatewayScreen(StepScreen):
     def content(self) -> ComposeResult:
         if self._refusal_reasons().get(self.draft.gateway) is not None:
             self.draft.set(_TYPE, None)  # the platform does not support the chosen gateway any more
-        options = Options(*self._gateway_options(), id="gateways", classes="panel", compact=True)
-        options.highlighted = options.get_option_index(self._chosen_option())
-        options.border_title = "Gateway"
+        options = RadioList(self._list_offers(), self._chosen_option(), id="gateways")
         reasons = [
             f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in self._refusal_reasons().items() if reason
         ]
+        yield self.ask()
         yield with_help(
             options,
-            "\n\n".join(("The gateway receives all external connections to a cluster.", *reasons)),
+            "\n\n".join(("Other clusters and your applications connect to the nodes through the gateway.", *reasons)),
         )
         yield Static("", id="ports")
         yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE, _EDITION}))
@@ -53,7 +52,7 @@ class GatewayScreen(StepScreen):
         count = len({self.draft.get(("organizations", i, "cluster")) for i in range(len(self.draft.organizations))})
         return dict(choices.refusals_by_gateway(self.draft.platform, max(count, 1)))
 
-    def _gateway_options(self) -> list[Option]:
+    def _list_offers(self) -> list[tuple[str, str, str]]:
         offers: dict[str, tuple[str, str]] = {}
         for name in (name for name, reason in self._refusal_reasons().items() if reason is None):
             about = choices.GATEWAYS[name]
@@ -62,17 +61,16 @@ class GatewayScreen(StepScreen):
                 continue
             editions = field(_EDITION).choices if name == "ambassador" else ("",)
             for edition in editions if GATEWAYS[name].is_installable else ():
-                sentence = "Needs a licence from its maker." if edition == "edge-stack" else about.sentence
-                offers[f"{name}:{edition}".rstrip(":")] = (f"Install {choices.name_gateway(name, edition)}", sentence)
+                sentence = "Needs a licence from its maker" if edition == "edge-stack" else about.sentence
+                title = "Edge Stack" if edition == "edge-stack" else about.title
+                offers[f"{name}:{edition}".rstrip(":")] = (f"Install {title}", sentence)
             option_id, title = f"{name}:{_EXISTING}", f"Use your {about.title}"
             if found := self._list_found(name):
-                offers = {option_id: (title, f"Found in {', '.join(found)}."), **offers}
+                offers = {option_id: (title, f"Found in {', '.join(found)}"), **offers}
             else:
-                offers[option_id] = (title, "None was found. You name it.")
-        return [
-            Option(Content.assemble((f"{title:<31}", "bold"), (sentence, "$text-muted")), id=option_id)
-            for option_id, (title, sentence) in offers.items()
-        ]
+                is_installable = GATEWAYS[name].is_installable
+                offers[option_id] = (title, "You enter the name of its Service" if is_installable else about.sentence)
+        return [(option_id, title, sentence) for option_id, (title, sentence) in offers.items()]
 
     def _list_found(self, gateway: str) -> list[str]:
         return [
@@ -120,13 +118,6 @@ class GatewayScreen(StepScreen):
     def _port_notes(self) -> Content:
         name = self.draft.gateway
         lines = []
-        refused = [
-            choices.GATEWAYS[other].title.lower() if other == "none" else choices.GATEWAYS[other].title
-            for other, reason in self._refusal_reasons().items()
-            if reason and other != "istio"  # it is a controller of the Gateway API
-        ]
-        if refused:
-            lines.append(f"Not possible here: {', '.join(refused)} (F1 says why)")
         network = self.draft.judge().network
         if network is None:
             lines.append(f"Ports to open in your firewall: {choices.GATEWAYS[name].needs or 'none'}")
@@ -137,7 +128,7 @@ class GatewayScreen(StepScreen):
             plan = api.plan(network)
             ports = {step.cluster: step.ports for step in plan.steps if isinstance(step, AddressStep)}
             for opened in dict.fromkeys(ports.values()):
-                clusters = ", ".join(cluster for cluster in ports if ports[cluster] == opened)
+                clusters = few([cluster for cluster in ports if ports[cluster] == opened])
                 lines.append(f"Ports to open in the firewall for {clusters}: {_format_ranges(opened)}")
             if not ports and name == "none":
                 node = sorted({e.port for e in plan.endpoints if e.node_port})

@@ -15,6 +15,7 @@ from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.form import FieldRow, Form
+from bevel_tui.ui.widgets.key_links import link_actions
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.wizard.session import Setup
@@ -25,7 +26,7 @@ from bevel_tui.wizard.fields import Field
 from bevel_tui.wizard.tables import ORGANIZATIONS, ListTable
 
 _HELP = (
-    "Press a to add a row, Enter to edit it, or d to remove it.\n\n"
+    "The first organization founds the ledger. Enter edits the selected row.\n\n"
     "Each organization is a member of the network with its own keys and nodes. The first one creates the ledger; "
     "Shift+Up and Shift+Down change the order. The number keys show the other tables of the ledger, if it has any."
 )
@@ -49,6 +50,7 @@ class OrganizationsScreen(StepScreen):
     _list: ListTable = ORGANIZATIONS
 
     def content(self) -> ComposeResult:
+        yield self.ask()
         with Vertical(id="split"):
             with TabbedBox(id="lists", classes="panel"):
                 yield with_help(Table(id="organizations"), _HELP)
@@ -95,6 +97,7 @@ class OrganizationsScreen(StepScreen):
             box.show_tabs([each.title for each in all_tables], all_tables.index(self._list))
         else:
             box.border_title = ORGANIZATIONS.title
+        box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         labels = [
             "",
@@ -122,7 +125,7 @@ class OrganizationsScreen(StepScreen):
         mark = "✗" if any(p.severity == "error" for p in problems) else "!" if problems else " "
         name = tables.name_entry(self.draft, root)
         cells = [
-            plain_cell(mark, "bold"),
+            plain_cell(mark, "bold red" if mark == "✗" else "yellow"),
             plain_cell(f"{name} (founder)" if root == ("organizations", 0) else name, "bold"),
         ]
         if self._list.is_by_organization:

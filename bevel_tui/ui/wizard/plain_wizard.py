@@ -1,5 +1,7 @@
 """The wizard without a screen: the same questions, asked line by line.
 
+The first pass asks only what has no good default, and the review offers the rest step by step.
+
 All questions go through `Ask`. `TerminalPrompts` asks on any terminal, `menu_prompts` on most; tests answer with a script.
 """
 
@@ -20,17 +22,23 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.state_labels import clean, plural
 from bevel_tui.wizard import choices as platforms
 from bevel_tui.wizard import questions
 from bevel_tui.wizard.answers import Judgement, place
 from bevel_tui.wizard.choices import WAYS
 from bevel_tui.wizard.fields import Field
+from bevel_tui.wizard.labels import join_names
+from bevel_tui.wizard.summary import summarize_section
 
 #: a choice: value, label, and the reason why it is not possible (None: it is)
 Choice = tuple[str, str, str | None]
 Validate = Callable[[str], bool | str]
 Way = Literal["deploy", "saved", "left"]
+
+#: the fields of the first pass, by the names in their paths. A field that lacks a valid answer is asked, too
+_ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.reach", "dns.mode"})
 
 
 class Ask(Protocol):
@@ -166,7 +174,7 @@ class PlainWizard:
         self._choose_start()
         if not self._opened:
             for section in questions.SECTIONS[:-1]:
-                self.chapter(section)
+                self.chapter(section, is_brief=True)
         while True:
             way = self._review_answers()
             if way is not None:
@@ -184,10 +192,10 @@ class PlainWizard:
         if self._offer:
             position = 1 if contexts else 0
             ways[position:position] = ["sandbox", "local"]
-        choices: list[Choice] = [(way, ": ".join(WAYS[way]), None) for way in ways]
+        choices: list[Choice] = [(way, f"{_name_way(way)}: {WAYS[way].help}", None) for way in ways]
         if not contexts:
             new_index = ways.index("new")
-            choices[new_index] = ("new", WAYS["new"][0], "no kubeconfig contexts were found")
+            choices[new_index] = ("new", _name_way("new"), "no kubeconfig contexts were found")
         way = self.ask.choice("What do you want to do?", choices, next(v for v, _, reason in choices if reason is None))
         if way == "open":
             self._open_preset()
@@ -229,7 +237,7 @@ class PlainWizard:
             chosen = int(self.ask.choice("Which network?", choices, "0")) if len(networks) > 1 else 0
             description = networks[chosen].describe()
         except BevelError as error:
-            self.ask.say("\n".join((error.message, *error.details, error.remedy)))
+            self.ask.say(format_problem(from_error(error)))
             self._choose_start()
             return
         self.setup.begin(description.network)
@@ -254,27 +262,36 @@ class PlainWizard:
 
     # ------------------------------------------------------------ a section
 
-    def chapter(self, section: questions.Section) -> None:
-        """Ask the questions of a section. Advanced settings are asked only if the user wants it."""
+    def chapter(self, section: questions.Section, *, is_brief: bool = False) -> None:
+        """Ask the questions of a section. With `is_brief`, the others keep their proposals."""
         number = next(i for i, s in enumerate(questions.SECTIONS, start=1) if s.id == section.id)
-        self.ask.say(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}: {section.sentence}")
+        self.ask.say(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
         if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
             self._pick_clusters()
         if section.id == "organizations":
             self._ask_organization_count()
-        self._ask_fields(section, self._asked, advanced=False)
+        if is_brief:
+            self._ask_fields(section, self._is_essential)
+            self.ask.say(f"  {summarize_section(self.setup.draft, section.id)}")
+            return
+        self._ask_fields(section, lambda field: not field.advanced)
         rare = [f for g in section.groups(self.setup.draft) for f in g.fields if f.advanced]
         if rare and self.ask.confirm(f"Change advanced settings ({len(rare)})?", False):
-            self._ask_fields(section, self._asked, advanced=True)
+            self._ask_fields(section, lambda _: True)
 
-    def _ask_fields(self, section: questions.Section, asked_paths: set[Any], *, advanced: bool) -> None:
+    def _is_essential(self, field: Field) -> bool:
+        if join_names(field.path) in _ESSENTIAL:
+            return True
+        return any(problem.severity == "error" for problem in self.setup.draft.judge().at(field.path))
+
+    def _ask_fields(self, section: questions.Section, is_wanted: Callable[[Field], bool]) -> None:
         title = ""
         while True:
             open_fields = [
                 (group, field)
                 for group in section.groups(self.setup.draft)
                 for field in group.fields
-                if field.path not in asked_paths and (advanced or not field.advanced)
+                if field.path not in self._asked and is_wanted(field)
             ]
             if not open_fields:
                 return
@@ -283,16 +300,16 @@ class PlainWizard:
                 title = group.title
                 if title:
                     self.ask.say(f"{title}{f' ({group.note})' if group.note else ''}")
-            asked_paths.add(field.path)
+            self._asked.add(field.path)
             self._ask_field(section, field)
 
     def _ask_field(self, section: questions.Section, field: Field) -> None:
         draft = self.setup.draft
         value = draft.get(field.path)
         current_answer = field.show(field.default if value is None else value)
-        label = f"  {field.label}"
-        is_explained = bool(field.explained) or field.path in (("platform", "type"), ("gateway", "type"))
-        if field.help and field.kind == "choice" and not is_explained:
+        is_of_section = field.path == (section.id, "type")
+        label = f"  {section.sentence if is_of_section else field.question or field.label}"
+        if field.help and field.kind == "choice" and not (field.question or is_of_section):
             self.ask.say(f"  {field.help}")
         if field.kind == "flag":
             draft.set(field.path, self.ask.confirm(f"{label}: {field.help}", current_answer == "yes"))
@@ -329,12 +346,9 @@ class PlainWizard:
             from bevel_tui.platforms.registry import PLATFORMS
 
             return [
-                (
-                    name,
-                    f"{record.title}: {record.sentence} Tried on {record.tried_on}. Upstream: {record.maintenance}.",
-                    None,
-                )
-                for name, record in PLATFORMS.items()
+                (name, f"{PLATFORMS[name].title} ({heading.lower()}): {PLATFORMS[name].sentence}", None)
+                for heading, names in platforms.group_platforms().items()
+                for name in names
             ]
         if field.path == ("gateway", "type"):
             refused = platforms.refusals_by_gateway(draft.platform, len(draft.clusters))
@@ -342,8 +356,7 @@ class PlainWizard:
                 (name, f"{platforms.GATEWAYS[name].title}: {platforms.GATEWAYS[name].sentence}", reason)
                 for name, reason in refused.items()
             ]
-        explained = field.explained
-        return [(name, f"{name}: {explained[name]}" if explained else name, None) for name in field.choices]
+        return [(name, ": ".join(filter(None, field.describe(name))), None) for name in field.choices]
 
     # ------------------------------------------------------------ clusters and organizations
 
@@ -398,7 +411,9 @@ class PlainWizard:
         choices: list[Choice] = []
         if judgement.network is not None:
             choices += [("deploy", "Save the preset and deploy", None), ("save", "Save the preset", None)]
-        choices += [(s.id, f"Change: {s.title}", None) for s in questions.SECTIONS[:-1]]
+        choices += [
+            (s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}", None) for s in questions.SECTIONS[:-1]
+        ]
         choices.append(("leave", "Leave without saving", None))
         way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
         if way == "leave":
@@ -445,6 +460,11 @@ class PlainWizard:
                 self.ask.say(f"Error: {path}: {error.strerror}")
                 continue
             return path
+
+
+def _name_way(way: str) -> str:
+    entry = WAYS[way]
+    return "Adopt a running network" if way == "adopt" else f"{entry.heading} {entry.title[0].lower()}{entry.title[1:]}"
 
 
 def _context_line(row: SurveyRow) -> str:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from bevel_tui.plan.graph import Plan
     from bevel_tui.records.survey import SurveyRow
 
-_SMALLER = "; the size is chosen in the step Services"
+_SMALLER = "; the size is chosen in the step Options"
 
 
 def plan_graph(plan: Plan, width: int) -> Content:

@@ -20,14 +20,13 @@ from textual.widgets.option_list import Option
 from bevel_tui import api
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import Problem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import content_spans
 from bevel_tui.ui.widgets.dialog import Answer, Dialog
 from bevel_tui.ui.widgets.facts import Facts
-from bevel_tui.ui.widgets.options import Options
+from bevel_tui.ui.widgets.options import Entry, Options
 from bevel_tui.ui.widgets.question_dialog import ask_consent
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
 from bevel_tui.ui.wizard import plan_summary
@@ -36,11 +35,14 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, screen_of
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.confirmation_text import size, targets
+from bevel_tui.views.network_drawings import describe_draft
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.review_changes import Comparison, draw_comparison
+from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.wizard import questions
 from bevel_tui.wizard.answers import Judgement, place
-from bevel_tui.wizard.choices import name_gateway
+from bevel_tui.wizard.summary import summarize_section
 
 #: width in cells from which a preset is shown with comments
 _COMMENTED = 120
@@ -99,12 +101,13 @@ class ReviewScreen(StepScreen):
         self._deploys_after_comparison = False
 
     def content(self) -> ComposeResult:
+        yield Static(id="verdict")
         with Vertical(id="split"):
             answers = Options(id="answers", classes="panel", compact=True)
             answers.border_title = "Answers"
             yield with_help(
                 answers,
-                "Press Enter to change an answer, e to edit the text, or Ctrl+N to deploy.",
+                "No cluster changes before you deploy. Enter or a click changes an answer.",
             )
             with TabbedScroll(id="views", classes="panel"):
                 yield Static("", id="view")
@@ -156,6 +159,24 @@ class ReviewScreen(StepScreen):
         answers.highlighted = min(selected_index or 0, answers.option_count - 1)
         self._compare_if_running()
         self._show_view()
+        self.query_one("#verdict", Static).update(self._draw_verdict(self._judgement))
+
+    def _draw_verdict(self, judgement: Judgement) -> Content:
+        if judgement.network is None:
+            return Content.assemble(
+                (f"✗ {plural(len(judgement.errors), 'answer needs', 'answers need')} a correction. ", "bold $error"),
+                "Select an error below to go to its question.",
+            )
+        if self.setup.is_running:
+            return Content.styled(f"Network {judgement.network.name} exists. A deployment applies the changes.", "bold")
+        nodes = [
+            node for box in describe_draft(self.draft).clusters for each in box.organizations for node in each.nodes
+        ]
+        counts = (
+            f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
+            f"in {plural(len(self.draft.clusters), 'cluster')}"
+        )
+        return Content.assemble(("✓ Ready to deploy ", "bold $success"), f"{counts}.")
 
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters
@@ -196,7 +217,7 @@ class ReviewScreen(StepScreen):
         if comparison is None:
             return Content.styled("Comparing your answers with the running network...", "$text-muted")
         if isinstance(comparison, BevelError):
-            reason = "\n".join((comparison.message, *comparison.details, comparison.remedy))
+            reason = format_problem(from_error(comparison))
             return Content.assemble(("✗ The changes are not known.\n", "bold $error"), reason)
         lines = draw_comparison(comparison, Canvas(width), brief=brief)
         return Content("\n").join(Content.assemble(*content_spans(line)) for line in lines)
@@ -216,15 +237,15 @@ class ReviewScreen(StepScreen):
     # ------------------------------------------------------------ answers
 
     def _answer_options(self) -> list[Option]:
-        width = max(len(section.title) for section in questions.SECTIONS)
-
-        def fact(label: str, words: str) -> Facts:
-            return Facts(Content(""), [(f"{label:<{width}}", words)])
+        def fact(label: str, words: str) -> Facts | Entry:
+            if self.has_class("-tall") and not self.has_class("-narrow"):
+                return Entry(Content.styled(label, "$text-muted"), Content(words))
+            return Facts(Content(""), [(f"{label:<13}", words)])
 
         options = [
             Option(fact(section.title, summary), id=section.id)
             for section in questions.SECTIONS
-            if (summary := self._section_summary(section.id))
+            if (summary := summarize_section(self.draft, section.id))
         ]
         file_settings = ", ".join(questions.unasked(self.draft))
         if file_settings:
@@ -234,32 +255,6 @@ class ReviewScreen(StepScreen):
             text = f"{'✗' if error else '!'} {format_path(place(problem))}: {problem.message}"
             options.append(Option(Content.styled(text, "$error" if error else "$warning"), id=f"problem-{number}"))
         return options
-
-    def _section_summary(self, section: str) -> str:
-        draft = self.draft
-        match section:
-            case "clusters":
-                names = [str(draft.get(("clusters", i, "name"))) for i in range(len(draft.clusters))]
-                return ", ".join(names) or "none"
-            case "platform":
-                version = draft.get(("platform", "version"))
-                return f"{PLATFORMS[draft.platform].title}{f' {version}' if version else ''}"
-            case "gateway":
-                name = name_gateway(draft.gateway, draft.get(("gateway", "edition")))
-                ranges = ", ".join(map(str, draft.said(("exposure", "source_ranges")) or ()))
-                reach = {"everyone": "open to everyone", "ranges": f"open only to {ranges}"}.get(draft.reach)
-                return name if draft.gateway == "none" else f"{name}, {reach or questions.REACH[draft.reach]}"
-            case "organizations":
-                names = [str(draft.get(("organizations", i, "name"))) for i in range(len(draft.organizations))]
-                return ", ".join(names)
-            case "services":
-                mode = draft.get(("dns", "mode")) or "manual"
-                dns = "no DNS" if draft.gateway == "none" or draft.by_address else f"DNS {mode}"
-                if draft.has_address_names:
-                    dns = "names based on the gateway's address"
-                monitoring = "no monitoring" if draft.get(("~", "monitoring")) == "none" else "Prometheus"
-                return f"{dns}, keys in {draft.get(('~', 'keys'))}, {draft.get(('~', 'images'))} images, {monitoring}"
-        return ""
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
         """Open the step of the selected answer or error."""

@@ -1,4 +1,4 @@
-"""The step Services: DNS, keys, images, monitoring and charts. It stores references to secrets, never their values."""
+"""The step Options: DNS, keys, images, monitoring and charts. It stores references to secrets, never their values."""
 
 from __future__ import annotations
 
@@ -21,8 +21,9 @@ from bevel_tui.wizard.fields import Field
 class ServicesScreen(StepScreen):
     """A form. Ctrl+T tests secrets and chart sources."""
 
-    heading = "Services"
+    heading = "Options"
     section_id = "services"
+    low_drawing = 1
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+t", "try", "Test", id="services.try", tooltip="Test whether secrets and chart sources exist"),
     ]

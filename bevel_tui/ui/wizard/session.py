@@ -29,13 +29,15 @@ class Hooks(NamedTuple):
     """Functions that the command line provides, because screens must not import the sandbox.
 
     `sandbox` starts simulated clusters with these contexts. `deploy` shows the deployment of a Network. `dashboard`
-    shows the clusters of all networks, or of one. `watch` watches all contexts of a kubeconfig. If one is None, the wizard does not offer it.
+    shows the clusters of all networks, or of one. `watch` watches all contexts of a kubeconfig. `demo` leaves
+    the application for the demo. If one is None, the wizard does not offer it.
     """
 
     sandbox: Callable[[list[str]], Awaitable[SimulatedClusters]] | None = None
     deploy: Callable[[Any, Network, Setup], None] | None = None
     dashboard: Callable[[Any, Setup, Network | None], None] | None = None
     watch: Callable[[str | None], Any] | None = None
+    demo: Callable[[Any], None] | None = None
 
 
 #: contexts of the simulated clusters on the start screen

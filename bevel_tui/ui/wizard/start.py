@@ -13,9 +13,10 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, cast
 
-from textual import work
+from textual import events, work
 from textual.app import ComposeResult
-from textual.binding import BindingType
+from textual.binding import Binding, BindingType
+from textual.containers import Horizontal
 from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
@@ -27,7 +28,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.palette import Command
 from bevel_tui.ui.themes import theme_style
-from bevel_tui.ui.widgets.options import Entry, Options
+from bevel_tui.ui.widgets.options import Options
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.state_labels import clean, glyph, style
 from bevel_tui.wizard.choices import WAYS
@@ -36,18 +37,35 @@ if TYPE_CHECKING:
     from bevel_tui.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.network.model import Network
     from bevel_tui.ui.deployment.run_host import RunHost
-    from bevel_tui.ui.widgets.network_map import NetworkMap
+    from bevel_tui.ui.widgets.lines import Lines
     from bevel_tui.views.network_list import NetworkSummary
 
 _ADOPTION = (
     "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
     "context for its cluster. The start screen lists the networks of bevel-tui."
 )
-_WELCOME = "Set up a blockchain network across your Kubernetes clusters, and test that every node can be reached."
+_WELCOME = "Deploy a ledger network across Kubernetes clusters, and keep it running."
+_LOGO = """\
+┏┓ ┏━╸╻ ╻┏━╸╻     ╺┳╸╻ ╻╻
+┣┻┓┣╸ ┃┏┛┣╸ ┃  ╺━╸ ┃ ┃ ┃┃
+┗━┛┗━╸┗┛ ┗━╸┗━╸    ╹ ┗━┛╹"""
+#: cells for the title of an entry that has its help beside it
+_TITLE_WIDTH = 26
 
 
-def _option_entry(*title: tuple[str, str], words: str) -> Entry:
-    return Entry(Content.assemble(*title), Content.styled(words, "$text-muted"))
+class StartList(Options):
+    """The entries. The first click on a network only selects it, so that the mouse can reach its keys in the footer."""
+
+    def on_click(self, event: events.Click) -> None:
+        """Select the clicked network, unless it is selected already."""
+        index = event.style.meta.get("option")
+        if index is not None and index != self.highlighted and (self.options[index].id or "").startswith("network-"):
+            event.prevent_default()
+            self.highlighted = index
+
+
+def _make_heading(title: str, *, is_first: bool) -> Option:
+    return Option(Content.styled(title if is_first else f"\n{title}", "bold $primary"), disabled=True)
 
 
 class StartScreen(BaseScreen):
@@ -57,7 +75,10 @@ class StartScreen(BaseScreen):
 
     heading = "Start"
     NEEDS_ALL_STYLES = False
-    BINDINGS: ClassVar[list[BindingType]] = [*VERBS]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        *VERBS,
+        Binding("ctrl+o", "jump", "Jump", show=False, id="jump"),
+    ]
 
     def __init__(self, setup: Setup, *, clusters: bool) -> None:
         super().__init__()
@@ -70,60 +91,122 @@ class StartScreen(BaseScreen):
         self._has_moved = False
 
     def body(self) -> ComposeResult:
+        if self.has_class("-tall"):
+            yield Static(Content(_LOGO), id="logo")
         yield Static(Content(_WELCOME), id="welcome")
-        yield with_help(Options(*self._way_options(), id="ways"), "Use Up and Down to choose, then press Enter.")
+        with Horizontal(id="start"):
+            ways = StartList(*self._list_options(), id="ways")
+            yield with_help(ways, "Click an entry, or choose it with Up and Down and press Enter.")
 
     def _possible_ways(self) -> list[str]:
-        ways = ["new", "open", *(["adopt"] if self._clusters else []), "import"]
-        if self.setup.hooks.deploy is not None and self.setup.simulated is None:
-            ways.insert(1 if self._clusters else 0, "local")
-        if self.setup.hooks.sandbox is not None:
-            ways.insert(1 if self._clusters else 0, "sandbox")
-        if self.setup.hooks.dashboard is not None:
-            ways += ["restore", "dashboard"] if self._clusters or self.setup.simulated else ["dashboard"]
-        return ways
+        hooks = self.setup.hooks
+        trials = [
+            *(["sandbox"] if hooks.sandbox is not None else []),
+            *(["local"] if hooks.deploy is not None and self.setup.simulated is None else []),
+        ]
+        ways = [*(["new", *trials] if self._clusters else [*trials, "new"]), "open", "import"]
+        if hooks.dashboard is not None:
+            ways.append("dashboard")
+        if self._clusters:
+            ways.append("adopt")
+        if hooks.dashboard is not None and (self._clusters or self.setup.simulated):
+            ways.append("restore")
+        return [*ways, *(["demo"] if hooks.demo is not None else [])]
 
-    def _network_options(self) -> list[Option]:
-        if not self._networks:
-            return []
-        options = [Option(Content.styled("Your networks", "bold $primary"), id="your-networks", disabled=True)]
-        width = max(len(network.facts.name) for network in self._networks)
+    def _draw_entry(self, title: Content, help_text: str) -> Content:
+        """A narrow terminal has no preview, so the help is beside the title."""
+        if self.app.size.width >= 100:
+            return Content("  ") + title
+        gap = " " * max(2, _TITLE_WIDTH - title.cell_length)
+        return Content.assemble("  ", title, gap, (help_text, "$text-muted"))
+
+    def _list_options(self) -> list[Option]:
+        options = [_make_heading("Your networks", is_first=True)] if self._networks else []
         for network in self._networks:
-            title = Content.assemble(
-                (f"{clean(network.facts.name):<{width}}  ", "bold"),
-                (f"{glyph(network.state)} {network.health}", theme_style(style(network.state))),
-                (f"  {network.details}", "$text-muted"),
-            )
-            attention = Content.styled(clean(network.attention), theme_style(style(network.state)))
+            state_style = theme_style(style(network.state))
+            title = Content.assemble((f"{glyph(network.state)} ", state_style), (clean(network.facts.name), "bold"))
+            answer = clean(network.answer).partition(";")[0]
+            if self.app.size.width >= 100:
+                prompt = Content.assemble("  ", title, (f"\n    {answer.partition(':')[0]}", "$text-muted"))
+            else:
+                below = clean(network.attention) or network.details
+                prompt = Content.assemble(
+                    self._draw_entry(title, ""),
+                    answer,
+                    (f"\n    {below}", state_style if network.attention else "$text-muted"),
+                )
+            options.append(Option(prompt, id=f"network-{network.facts.name}"))
+        heading = ""
+        for name in self._possible_ways():
+            way = WAYS[name]
+            if way.heading != heading:
+                heading = way.heading
+                options.append(_make_heading(heading, is_first=not options))
+            is_lost = name == "new" and not self._clusters and self.setup.simulated is None
             options.append(
-                Option(Entry(title, attention) if network.attention else title, id=f"network-{network.facts.name}")
+                Option(
+                    self._draw_entry(Content(way.title), "No kubeconfig was found" if is_lost else way.help), id=name
+                )
             )
-        return [*options, Option(Content.styled("\nStart", "bold $primary"), id="other-ways", disabled=True)]
-
-    def _way_options(self) -> list[Option]:
-        options: list[Option] = []
-        for way in self._possible_ways():
-            title, description = WAYS[way]
-            if way == "new" and not self._clusters and self.setup.simulated is None:
-                description = "No kubeconfig was found. Set KUBECONFIG, or try simulated clusters first."
-            options.append(Option(_option_entry((title, "bold"), words=description), id=way))
+        options += [_make_heading("Recent presets", is_first=False)] if self._recent else []
         for number, path in enumerate(self._recent):
-            entry = _option_entry(("Recent: ", "$text-muted"), (path.name, "bold"), words=str(path.parent))
-            options.append(Option(entry, id=f"recent-{number}"))
+            options.append(Option(self._draw_entry(Content(path.name), str(path.parent)), id=f"recent-{number}"))
         return options
+
+    def _refill_list(self) -> None:
+        """Show the entries again. The cursor stays on its entry once the user has moved it."""
+        ways, options = self.query_one(OptionList), self._list_options()
+        chosen = ways.highlighted_option.id if ways.highlighted_option is not None and self._has_moved else None
+        ways.set_options(options)
+        ways.highlighted = next((index for index, option in enumerate(options) if chosen and option.id == chosen), 1)
 
     def on_mount(self) -> None:
         super().on_mount()
-        self.query_one(OptionList).focus()
+        ways = self.query_one(OptionList)
+        ways.highlighted = 1
+        ways.focus()
         self.call_after_refresh(self._later)
 
     def _later(self) -> None:
-        """Load what the first paint does not need: recent presets, and the modules of the next screens."""
+        """Load what the first paint does not need: the preview, recent presets, and the modules of the next screens."""
+        from bevel_tui.ui.widgets.lines import Lines
+
+        preview = Lines(id="start-preview")
+        preview.can_focus = False
+        self.query_one("#start").mount(preview)
         if self.setup.recent is not None:
             self._recent = self.setup.recent.paths()
             if self._recent:
-                self.query_one(OptionList).add_options(self._way_options()[-len(self._recent) :])
+                self._refill_list()
         self._warm_up()
+
+    def on_resize(self, event: events.Resize) -> None:
+        """Move the help between the list and the preview."""
+        if self._is_warm:
+            self._refill_list()
+
+    def on_lines_resized(self) -> None:
+        """Draw the preview for the new size."""
+        self._show_preview()
+
+    def _show_preview(self) -> None:
+        from bevel_tui.ui.wizard import start_preview
+        from bevel_tui.views.text_width import Canvas
+
+        option, network = self.query_one(OptionList).highlighted_option, self._selected_network
+        name = option.id if option is not None else None
+        for widget in self.query("#start-preview") if name else ():
+            preview = cast("Lines", widget)
+            canvas = Canvas(max(40, preview.room), preview.content_region.height)
+            if network is not None:
+                title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)
+            elif name in WAYS:
+                title, lines = f"{WAYS[name].title}: {WAYS[name].help}", start_preview.draw_way(WAYS[name], canvas)
+            else:
+                path = self._recent[int(str(name).removeprefix("recent-"))]
+                title, lines = str(path), start_preview.draw_recent(path, canvas)
+            preview.border_title = Content(title)
+            preview.show(lines, name)
 
     @work(group="warm")
     async def _warm_up(self) -> None:
@@ -150,36 +233,22 @@ class StartScreen(BaseScreen):
 
         welcome = self.query_one("#welcome", Static)
         if not self._networks:
-            welcome.update(Content(f"{_WELCOME} Looking for your networks..."))
+            welcome.update(Content("Looking for your networks..."))
         try:
             await asyncio.to_thread(api.prepare)
             async with watch(self.setup.kubeconfig) as watching:
                 async for snapshot in watching.snapshots():
                     diagnosis = await asyncio.to_thread(api.diagnose, snapshot, kubeconfig=self.setup.kubeconfig)
-                    await self._show_networks(await asyncio.to_thread(summarize_networks, snapshot, diagnosis))
+                    self._show_networks(await asyncio.to_thread(summarize_networks, snapshot, diagnosis))
                     welcome.update(Content(_WELCOME))
         except BevelError as error:
-            welcome.update(Content(f"{_WELCOME} Your networks are not listed: {clean(error.message)}"))
+            welcome.update(Content(f"Your networks are not listed: {clean(error.message)}"))
 
-    async def _show_networks(self, networks: list[NetworkSummary]) -> None:
-        from bevel_tui.ui.widgets.network_map import NetworkMap
-
-        if networks == self._networks:
-            return
-        self._networks = networks
-        ways = self.query_one(OptionList)
-        chosen = ways.highlighted_option.id if ways.highlighted_option is not None and self._has_moved else None
-        options = [*self._network_options(), *self._way_options()]
-        ways.set_options(options)
-        ways.highlighted = next(
-            (index for index, option in enumerate(options) if option.id == chosen), 1 if networks else 0
-        )
-        self.set_class(bool(networks), "-with-networks")
-        if networks and not self.query(NetworkMap):
-            drawing = NetworkMap(steady=True)
-            drawing.can_focus = False
-            await self.query_one("#body").mount(drawing, before=ways)
-        self._draw_network()
+    def _show_networks(self, networks: list[NetworkSummary]) -> None:
+        if networks != self._networks:
+            self._networks = networks
+            self._refill_list()
+            self.on_option_list_option_highlighted()
 
     @property
     def _selected_network(self) -> NetworkSummary | None:
@@ -188,29 +257,21 @@ class StartScreen(BaseScreen):
             (network for network in self._networks if option and option.id == f"network-{network.facts.name}"), None
         )
 
-    def _draw_network(self) -> None:
-        """Draw the selected network, or the first one."""
-        self.refresh_bindings()
-        for drawing in self.query("NetworkMap"):
-            drawing.display = bool(self._networks)
-            if self._networks:
-                height = self.app.size.height
-                shown = self._selected_network or self._networks[0]
-                cast("NetworkMap", drawing).show_drawing(shown.drawing, 5 if height < 30 else min(12, height // 4))
-                self.header.simulated = shown.simulated
-
     def on_option_list_option_highlighted(self) -> None:
-        """Show the network under the cursor, and its keys."""
+        """Show the entry under the cursor. A network has keys of its own."""
         if self._networks:
-            self._draw_network()
+            self.refresh_bindings()
+            self.header.simulated = (self._selected_network or self._networks[0]).simulated
+        if self.query("#start-preview"):
+            self._show_preview()
+
+    def on_mouse_down(self) -> None:
+        """Treat a click like a key."""
+        self._has_moved = True
 
     def on_key(self) -> None:
         """From the first key on, the cursor stays on its entry when networks appear."""
         self._has_moved = True
-
-    def on_network_map_opened(self) -> None:
-        """Open the dashboard of the network that is drawn."""
-        self._open_network(self._selected_network or self._networks[0])
 
     def _parse_network(self, summary: NetworkSummary) -> Network | None:
         from bevel_tui.api.inventory import parse_deployed
@@ -280,19 +341,20 @@ class StartScreen(BaseScreen):
         for network in self._networks:
             yield Command(clean(network.facts.name), f"network {network.details}", partial(self._open_network, network))
         for way in self._possible_ways():
-            title, description = WAYS[way]
-            yield Command(title, description, partial(self._open_way, way))
+            entry = WAYS[way]
+            yield Command(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
 
     def _open_way(self, way: str) -> None:
         actions: dict[str, Callable[[], Any]] = {
             "new": self._start_new,
-            "sandbox": self._open_sandbox,
+            "sandbox": self.open_sandbox,
             "local": self._start_local,
             "open": self._ask_preset,
             "adopt": self._adopt_network,
             "import": self._ask_import,
             "restore": self._restore_backup,
             "dashboard": self._open_dashboard,
+            "demo": lambda: self.setup.hooks.demo and self.setup.hooks.demo(self.app),
         }
         actions[way]()
 
@@ -336,7 +398,8 @@ class StartScreen(BaseScreen):
 
         self.app.push_screen(screen_of("clusters", self.setup))
 
-    def _open_sandbox(self) -> None:
+    def open_sandbox(self, answers: Network | None = None) -> None:
+        """Start simulated clusters, and open the first step. `answers` has their contexts."""
         if self.setup.simulated is not None:
             self._start_new()
             return
@@ -344,9 +407,9 @@ class StartScreen(BaseScreen):
             Content("Two simulated clusters are starting. This takes a few seconds.")
         )
         self.query_one(OptionList).loading = True
-        self.run_worker(self._start_sandbox(), name="sandbox", exclusive=True)
+        self.run_worker(self._start_sandbox(answers), name="sandbox", exclusive=True)
 
-    async def _start_sandbox(self) -> None:
+    async def _start_sandbox(self, answers: Network | None) -> None:
         try:
             await self.setup.simulate(SANDBOX_CONTEXTS)
         except BevelError as error:
@@ -356,7 +419,7 @@ class StartScreen(BaseScreen):
             self.query_one("#welcome", Static).update(Content(_WELCOME))
             self.query_one(OptionList).loading = False
             self.query_one(OptionList).focus()
-        self.setup.begin()
+        self.setup.begin(answers)
         self.setup.draft.pick(SANDBOX_CONTEXTS)
         self.header.simulated = True
         self._open_first_step()

@@ -10,8 +10,10 @@ from typing import ClassVar, cast
 from textual import events
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
+from textual.containers import Horizontal, Vertical
 from textual.content import Content
 from textual.widget import Widget
+from textual.widgets import Static
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
@@ -50,15 +52,35 @@ class Steps(Widget):
         parts: list[tuple[str, str] | str] = []
         self._spans = []
         column = 0
-        for number, section in enumerate(questions.SECTIONS, start=1):
-            here = section.id == self._here
-            parts += [("›", "$text-muted")] if number > 1 else []
-            text = f" {section.title if names or here else number} "
-            column += number > 1
-            self._spans.append((range(column, column + len(text)), section.id))
-            column += len(text)
-            parts += [(text, "bold reverse" if here else "$text-muted")]
+        position = [section.id for section in questions.SECTIONS].index(self._here)
+        for index, section in enumerate(questions.SECTIONS):
+            title = f" {section.title}" if names or index == position else ""
+            if index == position:
+                spans = [(f" {index + 1}{title} ", "bold $background on $primary")]
+            elif index < position:
+                spans = [(f" {index + 1}", "bold $primary"), (f"{title} ", "")]
+            else:
+                spans = [(f" {index + 1}{title} ", "$text-muted")]
+            width = sum(len(text) for text, _ in spans)
+            joint = "" if not index else " ─── " if self.size.width >= 100 else " "
+            self._spans.append((range(column + len(joint), column + len(joint) + width), section.id))
+            column += len(joint) + width
+            parts += [(joint, "$primary" if index <= position else "$text-muted"), *spans]
         return Content.assemble(*parts)
+
+
+class StepButton(Static):
+    """Runs an action of the screen after a click. The keyboard has keys for these, so Tab does not stop here."""
+
+    ALLOW_SELECT = False
+
+    def __init__(self, label: str, action: str) -> None:
+        super().__init__(Content(label), id=f"button-{action}")
+        self._action = action
+
+    async def on_click(self) -> None:
+        """Run the action."""
+        await self.screen.run_action(self._action)
 
 
 class StepScreen(BaseScreen):
@@ -103,11 +125,27 @@ class StepScreen(BaseScreen):
         return next(s for s in questions.SECTIONS if s.id == self.section_id)
 
     def body(self) -> ComposeResult:
-        yield Steps(self.section_id)
-        drawing = NetworkMap(steady=True, placeholder="Your network appears here when you select a cluster.")
-        drawing.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
-        yield drawing
-        yield from self.content()
+        with Vertical(id="page"):
+            yield Steps(self.section_id)
+            drawing = NetworkMap(steady=True, placeholder="Your network appears here when you select a cluster.")
+            drawing.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
+            yield drawing
+            yield from self.content()
+            with Horizontal(id="buttons"):
+                yield StepButton("‹ Back", "back")
+                yield Static(id="between-buttons")
+                yield StepButton("Save as a preset", "save")
+                yield StepButton(self._name_next_step(), "next")
+
+    def _name_next_step(self) -> str:
+        following = questions.SECTIONS[questions.SECTIONS.index(self.section) + 1 :]
+        if not following:
+            return "Deploy ›"
+        return "To the review ›" if self.editing else f"Next: {following[0].title} ›"
+
+    def ask(self) -> Static:
+        """The step's question, as a heading."""
+        return Static(Content(self.section.sentence), id="question")
 
     def content(self) -> ComposeResult:
         """The widgets of the step."""
@@ -126,7 +164,7 @@ class StepScreen(BaseScreen):
     def _draw_network(self) -> None:
         height = self.app.size.height
         self.query_one(NetworkMap).show_drawing(
-            describe_draft(self.draft), self.low_drawing if height < 30 else min(14, height // 4)
+            describe_draft(self.draft), self.low_drawing if height < 30 else 5 if height < 36 else min(14, height // 5)
         )
 
     def on_resize(self) -> None:

@@ -10,13 +10,14 @@ from textual.binding import Binding, BindingType
 
 from bevel_tui import api
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.problem import Problem
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.run_panels import command, wrap
+from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.state_labels import Line, glyph, style
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, command, wrap
 
 
 class TaskScreen(BaseScreen):
@@ -48,6 +49,7 @@ class TaskScreen(BaseScreen):
         self.state = "running"
         self._headline = f"{title} of {network} is running."
         self._entries: list[Line] = []
+        self._problem: Problem | None = None
 
     def body(self) -> ComposeResult:
         yield with_help(
@@ -68,9 +70,7 @@ class TaskScreen(BaseScreen):
         try:
             self.state, self._headline = "ok", await self._work(self)
         except BevelError as error:
-            self.state, self._headline = "failed", error.message
-            self._entries += [((detail, ""),) for detail in error.details]
-            self._entries += [(("remedy: ", "dim"), (error.remedy, "bold"))] if error.remedy else []
+            self.state, self._headline, self._problem = "failed", error.message, from_error(error)
         self.on_lines_resized()
         self.refresh_bindings()
 
@@ -90,10 +90,11 @@ class TaskScreen(BaseScreen):
             lines = [(("The equivalent command", "dim"),), *command(canvas, self._command), ()]
             lines += [line for entry in self._entries for line in wrap(canvas, *entry, hang=4)]
             lines += [()] if self._entries else []
-            box.show(
-                [*lines, *wrap(canvas, (f"{glyph(self.state)} ", style(self.state)), (self._headline, "bold"))],
-                tail=True,
-            )
+            if self._problem is not None:
+                lines += draw_problem(self._problem, canvas)
+            else:
+                lines += wrap(canvas, (f"{glyph(self.state)} ", style(self.state)), (self._headline, "bold"))
+            box.show(lines, tail=True)
 
     def unsaved(self) -> str | None:
         """A sentence about the work that quitting would interrupt."""

@@ -1,0 +1,33 @@
+"""The theme that the user has chosen in the palette.
+
+It is kept in the state directory, because the settings file belongs to the user. The later choice wins: the record names
+the setting that it has replaced, and no longer counts after the user has changed that setting.
+"""
+
+from __future__ import annotations
+
+import json
+from contextlib import suppress
+from pathlib import Path
+
+from bevel_tui import locations
+
+
+def _locate_record() -> Path:
+    return locations.state() / "theme.json"
+
+
+def read_theme(setting: str | None) -> str | None:
+    """The theme of the palette. None if the user has chosen none since `setting` was set."""
+    with suppress(OSError, ValueError, KeyError, TypeError):
+        record = json.loads(_locate_record().read_text(encoding="utf-8"))
+        if record["replaces"] == setting:
+            return str(record["theme"])
+    return None
+
+
+def save_theme(theme: str, setting: str | None) -> None:
+    """Keep a theme for later sessions. Raises OSError."""
+    path = _locate_record()
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    path.write_text(json.dumps({"theme": theme, "replaces": setting}) + "\n", encoding="utf-8")

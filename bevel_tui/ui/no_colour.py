@@ -1,0 +1,44 @@
+"""Lets failures stand out with NO_COLOR.
+
+Textual turns each colour into the grey of its brightness. Red becomes a darker grey than green, so a failure would be fainter
+than a success. This filter runs before that, for all widgets at once.
+"""
+
+from __future__ import annotations
+
+import re
+
+from rich.segment import Segment
+from rich.style import Style
+from textual.color import Color
+from textual.filter import LineFilter
+from textual.theme import Theme
+
+_CROSS = re.compile("(✗)")
+
+
+class FailureMarker(LineFilter):
+    """Draws failures and warnings in bold with the most contrast, a failure's sign in reverse, and successes muted."""
+
+    def __init__(self, theme: Theme) -> None:
+        super().__init__()
+        strongest = Style(color="#ffffff" if theme.dark else "#000000", bold=True, dim=False)
+        replacements = (
+            (theme.success, Style(color="#a0a0a0" if theme.dark else "#5c5c5c")),
+            (theme.warning, strongest),
+            (theme.error, strongest),
+        )
+        self._styles = {Color.parse(colour).rgb: style for colour, style in replacements if colour}
+        self._cross = Style(reverse=True, bold=True)
+
+    def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
+        """The line with these marks."""
+        marked = []
+        for text, style, control in segments:
+            own = style or Style.null()
+            triplet = own.color.triplet if own.color is not None else None
+            own += self._styles.get(triplet) if triplet is not None else None
+            marked += [
+                Segment(part, own + self._cross if part == "✗" else own, control) for part in _CROSS.split(text) if part
+            ]
+        return marked

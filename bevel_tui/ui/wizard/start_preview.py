@@ -1,0 +1,72 @@
+"""The right half of the start screen on a large terminal: the selected network, or what the selected entry will do."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from bevel_tui.views.drawing import ClusterBox, Drawing, Node, OrganizationBox, draw
+from bevel_tui.views.state_labels import Line, glyph, style
+from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.wizard.choices import WAYS, Way
+
+if TYPE_CHECKING:
+    from bevel_tui.views.network_list import NetworkSummary
+
+_MOST_STEPS = max(len(way.steps) for way in WAYS.values())
+
+
+def _sketch_network() -> Drawing:
+    """An example that shows the shape of a network."""
+
+    def sketch_organization(name: str, validators: int) -> OrganizationBox:
+        return OrganizationBox(name, (*[Node("validator")] * validators, Node("member")))
+
+    east = (sketch_organization("supplychain", 2), sketch_organization("manufacturer", 1))
+    west = (sketch_organization("carrier", 2), sketch_organization("warehouse", 1))
+    return Drawing(
+        (
+            ClusterBox("east", east, gateway="gateway", domain="east.example.com"),
+            ClusterBox("west", west, gateway="gateway", domain="west.example.com"),
+        ),
+        caption="An example: four organizations, each with its own keys and nodes",
+    )
+
+
+def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Line]:
+    return wrap(canvas, (f"{label:<10}", "dim"), (text, kind), hang=10)
+
+
+def draw_way(way: Way, canvas: Canvas) -> list[Line]:
+    """The steps of the way, what it needs, its command, and an example network."""
+    lines: list[Line] = [()]
+    for number, step in enumerate(way.steps, start=1):
+        lines += wrap(canvas, (f"{number}  ", "cyan"), step, hang=3)
+    lines += [()] * (_MOST_STEPS + 2 - len(lines))  # the rest stays in place while the cursor moves
+    lines += [*_draw_fact(canvas, "Needs", way.needs), *_draw_fact(canvas, "Command", way.command, "cyan"), (), ()]
+    return [*lines, *draw(_sketch_network(), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
+
+
+def draw_recent(path: Path, canvas: Canvas) -> list[Line]:
+    """The beginning of a preset's file."""
+    try:
+        with path.open(encoding="utf-8", errors="replace") as file:
+            text = file.read(8192)
+    except OSError as error:
+        return wrap(canvas, f"{path}: {error.strerror}")
+    return [canvas.fit((line, "dim" if line.lstrip().startswith("#") else "")) for line in text.splitlines()]
+
+
+def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
+    """Whether the ledger works, the drawing, and the most urgent problem."""
+    lines: list[Line] = [
+        (),
+        *wrap(canvas, (f"{glyph(network.state)} ", style(network.state)), (network.answer, "bold")),
+    ]
+    lines += [(), *draw(network.drawing, Canvas(canvas.width, max(1, canvas.height - 13))).lines, ()]
+    lines += _draw_fact(canvas, "Ledger", network.details)
+    lines += _draw_fact(canvas, "Ready", network.health)
+    if network.attention:
+        lines += _draw_fact(canvas, "Attention", network.attention, style(network.state))
+    action = "resumes or purges the network" if network.is_stopped else "opens the dashboard"
+    return [*lines, (), canvas.fit((f"Enter or a second click {action}.", "dim"))]

@@ -1,0 +1,57 @@
+"""The wizard with the mouse alone. Each click goes to a text that the user can see."""
+
+from __future__ import annotations
+
+import pytest
+
+from bevel_tui.network import load
+from bevel_tui.ui.wizard.session import Hooks
+from tests.ui.snapshot import picture, running, settle
+from tests.ui.test_wizard import here, ready_now
+from tests.ui.wizard import Deployed, ready, wizard
+
+
+async def click(pilot, text, *, shift=1):
+    """Click the last place that shows the text, `shift` cells from its beginning."""
+    await settle(pilot)
+    lines = picture(pilot.app).splitlines()
+    rows = [row for row, line in enumerate(lines) if text in line]
+    assert rows, f"no {text!r} in\n{picture(pilot.app)}"
+    await pilot.click(offset=(lines[rows[-1]].index(text) + shift, rows[-1]))
+    await ready_now(pilot)
+
+
+@pytest.mark.parametrize(("size", "next_step"), [((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"])
+async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, tmp_path):
+    deployed = Deployed()
+    app, setup = wizard(monkeypatch, tmp_path, map(ready, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed))
+    async with running(app, size) as pilot:
+        await click(pilot, "In your clusters ")
+        for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
+            await click(pilot, box)
+        assert (here(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
+        for text in (next_step, "○ Hyperledger Fabric", next_step, "Names from the address", next_step):
+            await click(pilot, text)
+        for text in ("+ Add", "+ Add", "- Remove", "○ rome", next_step, "For a trial", next_step, next_step):
+            await click(pilot, text)
+        await click(pilot, "Save the preset, then deploy")
+        await click(pilot, "enter Save")
+    network = deployed.calls[0][0]
+    assert network == load.load("fabric-network.yaml")
+    assert [cluster.domain for cluster in network.clusters] == ["auto", "auto"]
+    assert [organization.cluster for organization in network.organizations] == ["oslo", "rome", "rome"]
+    assert network.pods.size == "small"
+
+
+async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
+    async with running(app, (80, 24)) as pilot:
+        await click(pilot, "In your clusters ")
+        await click(pilot, "[ ]  oslo")
+        await click(pilot, "5 Options")
+        before = setup.draft.document()
+        await pilot.press("down", "down", "down")
+        assert setup.draft.document() == before
+        await pilot.press("space")
+        await settle(pilot)
+        assert "vault" in setup.draft.document()
