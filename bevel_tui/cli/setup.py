@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import gc
 import sys
-from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,6 +17,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.records.events import AnyEvent
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.session import Hooks, Setup, SimulatedClusters
     from bevel_tui.watch.watch import Watching
@@ -156,18 +157,17 @@ def build_hooks(speed: float) -> Hooks:
                     timeout=12,
                 )
 
-        @asynccontextmanager
-        async def create_clusters(network: Network) -> AsyncIterator[tuple[Network, str | None]]:
+        async def start_local(network: Network, emit: Callable[[AnyEvent], None]) -> Network:
             from bevel_tui.local.containers import start_clusters
             from bevel_tui.local.preset import use_local_clusters
 
             network = use_local_clusters(network)
-            await start_clusters(network, lambda text: app.notify(text, timeout=60))
-            yield network, setup.kubeconfig
+            await start_clusters(network, lambda text: app.notify(text, timeout=60), emit)
+            return network
 
         rehearsal = setup.simulated is not None
         run = Deployment(
-            clusters=create_clusters if setup.is_local else None,
+            start_clusters=start_local if setup.is_local else None,
             network=setup.aim(network),
             options=RunOptions(kubeconfig=setup.kubeconfig, allow_destructive=setup.consent),
             preset=str(setup.saved) if setup.saved is not None else None,

@@ -84,9 +84,10 @@ class HelpScreen(ModalScreen[None]):
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="help", classes="dialog"):
-            if self._text:
-                yield Static(Content(self._text), classes="prose")
-            yield Static(self._draw_keys(), id="help-keys")
+            is_about_field = "Wizard" in self._groups  # there, F1 asks what to answer
+            text = [Static(Content(self._text), classes="prose")] if self._text else []
+            keys = Static(self._draw_keys(), id="help-keys", classes="prose")
+            yield from (*text, keys) if is_about_field else (keys, *text)
 
     def on_mount(self) -> None:
         box = self.query_one("#help")

@@ -6,6 +6,7 @@ than a success. This filter runs before that, for all widgets at once.
 
 from __future__ import annotations
 
+import math
 import re
 
 from rich.segment import Segment
@@ -31,13 +32,19 @@ class FailureMarker(LineFilter):
         self._styles = {Color.parse(colour).rgb: style for colour, style in replacements if colour}
         self._cross = Style(reverse=True, bold=True)
 
+    def _find_style(self, rgb: tuple[int, int, int]) -> Style | None:
+        for known, style in self._styles.items():
+            if math.dist(known, rgb) < 3:  # Textual rounds a theme's colours on their way into styles
+                return style
+        return None
+
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         """The line with these marks."""
         marked = []
         for text, style, control in segments:
             own = style or Style.null()
             triplet = own.color.triplet if own.color is not None else None
-            own += self._styles.get(triplet) if triplet is not None else None
+            own += self._find_style(triplet) if triplet is not None else None
             marked += [
                 Segment(part, own + self._cross if part == "✗" else own, control) for part in _CROSS.split(text) if part
             ]

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.certificate_list import expiry
-from bevel_tui.diagnosis.rules.verdict import list_ledger_lines
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import datetime
 from typing import NamedTuple
 
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.state_labels import clean
+from bevel_tui.views.state_labels import Line, glyph, style
 
 
 class Subject(NamedTuple):
@@ -54,30 +55,47 @@ def find_containers(snapshot: Snapshot, subject: Subject) -> tuple[tuple[str, st
     return tuple(pod_containers)
 
 
-def describe_object(snapshot: Snapshot, subject: Subject) -> str:
-    """Conditions of the object and its pods, states of their containers, then their events, newest first."""
+def describe_object(snapshot: Snapshot, subject: Subject) -> list[Line]:
+    """Conditions of the object and its pods, states of their containers, then their events, newest first.
+
+    What is wrong has a sign. The lines are neither wrapped nor cleaned.
+    """
     cluster = snapshot.cluster(subject.cluster)
     if cluster is None:
-        return ""
+        return []
     observed_object = cluster.find(subject.kind, subject.namespace, subject.name)
     objects = [] if observed_object is None or subject.kind == "Pod" else [(subject.kind, observed_object)]
     objects += [("Pod", pod) for pod in find_pods(snapshot, subject)]
-    parts = ["\n".join(_state_lines(kind, obj)) for kind, obj in objects]
-    events = "\n".join(_event_lines(cluster, subject, find_pods(snapshot, subject)))
-    return "\n\n".join([*filter(None, parts), f"Events\n{events}" if events else "No events."])
+    lines = [line for kind, obj in objects for line in _state_lines(kind, obj)]
+    events = _event_lines(cluster, subject, find_pods(snapshot, subject))
+    return [*lines, (("Events", "bold"),), *events] if events else [*lines, (("No events.", "dim"),)]
 
 
-def _state_lines(kind: str, obj: Object) -> Iterator[str]:
+def _mark(state: str, text: str) -> Line:
+    sign = " " if state == "info" else glyph(state)
+    return ((f"  {sign} ", style(state)), (text, style(state) if state in ("failed", "warning") else ""))
+
+
+def _judge_condition(condition: Object) -> str:
+    kind, is_true = str(condition.get("type")), condition.get("status") == "True"
+    is_bad_if_true = kind.endswith(("Pressure", "Unavailable", "Failed", "Failure", "Target"))
+    return "warning" if is_true == is_bad_if_true and condition.get("reason") != "PodCompleted" else "ok"
+
+
+def _state_lines(kind: str, obj: Object) -> Iterator[Line]:
     status = get_status(obj)
     phase = f": {status['phase']}" if isinstance(status.get("phase"), str) else ""
     conditions = status.get("conditions") or ()
     containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
     if not (phase or conditions or containers):
         return
-    yield clean(f"{kind} {_namespace_and_name(obj)[1]}{phase}")
+    yield ((f"{kind} {_namespace_and_name(obj)[1]}", "bold"), (phase, ""))
     for condition in conditions:
         why = ": ".join(str(condition[field]) for field in ("reason", "message") if condition.get(field))
-        yield clean(f"  {condition.get('type')}={condition.get('status')}" + (f"  {why}" if why else ""))
+        yield _mark(
+            _judge_condition(condition),
+            f"{condition.get('type')}={condition.get('status')}" + (f"  {why}" if why else ""),
+        )
     for container in containers:
         state, details = next(iter((container.get("state") or {"waiting": {}}).items()))
         facts = [state, *(str(details[field]) for field in ("reason", "message") if (details or {}).get(field))]
@@ -85,10 +103,16 @@ def _state_lines(kind: str, obj: Object) -> Iterator[str]:
             facts.append(f"exit code {details['exitCode']}")
         if container.get("restartCount"):
             facts.append(f"{container['restartCount']} restarts")
-        yield clean(f"  container {container.get('name')}: {', '.join(facts)} ({container.get('image')})")
+        reason = (details or {}).get("reason")
+        if container.get("ready") or reason == "Completed":
+            verdict = "ok"
+        else:
+            verdict = "waiting" if reason in (None, "ContainerCreating", "PodInitializing") else "failed"
+        yield _mark(verdict, f"container {container.get('name')}: {', '.join(facts)} ({container.get('image')})")
+    yield ()
 
 
-def _event_lines(cluster: ClusterSnapshot, subject: Subject, pods: list[Object]) -> list[str]:
+def _event_lines(cluster: ClusterSnapshot, subject: Subject, pods: list[Object]) -> list[Line]:
     names = {(subject.kind, subject.name), *(("Pod", _namespace_and_name(pod)[1]) for pod in pods)}
     dated_lines = []
     for event in cluster.of("Event"):
@@ -99,7 +123,17 @@ def _event_lines(cluster: ClusterSnapshot, subject: Subject, pods: list[Object])
             continue
         when = str(event.get("lastTimestamp") or event.get("eventTime") or "")
         times = f" ({event.get('count')} x)" if int(event.get("count") or 1) > 1 else ""
-        dated_lines.append(
-            (when, f"{when:<20}  {event.get('type')}  {event.get('reason')}{times}: {event.get('message')}")
-        )
-    return [clean(line) for _, line in sorted(dated_lines, reverse=True)]
+        text = f"{event.get('reason')}{times}: {event.get('message')}"
+        sign, words = _mark("warning" if event.get("type") == "Warning" else "info", text)
+        dated_lines.append((when, (sign, (f"{_format_age(cluster.now, when):>4}  ", "dim"), words)))
+    return [line for _, line in sorted(dated_lines, reverse=True)]
+
+
+def _format_age(now: float, when: str) -> str:
+    """The age of an RFC 3339 time as kubectl shows it, such as ``5m``. Empty if it is no time."""
+    try:
+        seconds = max(0.0, now - datetime.fromisoformat(when).timestamp())
+    except ValueError:
+        return ""
+    unit, length = next((pair for pair in (("d", 86400), ("h", 3600), ("m", 60)) if seconds >= 2 * pair[1]), ("s", 1))
+    return f"{seconds // length:.0f}{unit}"

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
-from bevel_tui.diagnosis.rules.not_yet_created import is_stopped
+from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status

@@ -16,6 +16,7 @@ from bevel_tui.records.preset_problem import Problem, YamlPath
 from bevel_tui.wizard import tables
 from bevel_tui.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, Judgement, place
 from bevel_tui.wizard.fields import Field, field
+from bevel_tui.wizard.labels import find_question
 from bevel_tui.wizard.proposals import role_field
 
 
@@ -43,7 +44,10 @@ class Section:
 
 
 def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
-    return Field((SWITCH, name), label, "choice", "", SWITCHES[name], SWITCHES[name][0], advanced=advanced)
+    path = (SWITCH, name)
+    return Field(
+        path, label, "choice", find_question(path) or label, SWITCHES[name], SWITCHES[name][0], advanced=advanced
+    )
 
 
 # ---------------------------------------------------------------- clusters

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from textual import events
 from textual.pilot import Pilot
-from textual.widgets import Input, OptionList
+from textual.widgets import Input
 
 from bevel_tui.ui.widgets.form import Form, TypedField
 from bevel_tui.ui.wizard.step import screen_of
@@ -38,7 +38,6 @@ both = pytest.mark.parametrize("press", [one_by_one, burst])
 
 
 async def at_clusters(pilot: Pilot[Any]) -> None:
-    pilot.app.screen.query_one(OptionList).highlighted = 0
     await pilot.press("enter")
     await settle(pilot)
     await pilot.press("space", "down", "space")
@@ -83,7 +82,7 @@ async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> N
     async with running(app, (80, 24)) as pilot:
         app.push_screen(screen_of("services", setup))
         await settle(pilot)
-        await one_by_one(pilot, ("down", "down", "down", "down", "down", "up", "right"))
+        await one_by_one(pilot, (*["down"] * 11, "up", "right"))
         assert setup.draft.get(("~", "monitoring")) == "prometheus"
         assert setup.draft.get(("dns", "mode")) is None
 

@@ -17,6 +17,7 @@ from textual.widgets import DataTable, Input, OptionList
 from bevel_tui import api
 from bevel_tui.network import load
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.survey.providers import find_gateways
@@ -215,7 +216,10 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         assert app.focused is field and field.value == "a b"  # more settings and fewer; whoever types goes on typing
         field.value = ""
         await press(pilot, "tab")
-        assert (field.value, field.placeholder) == ("", "26.10.2")  # what is left empty is the proposal again
+        assert (field.value, field.placeholder) == (
+            "",
+            read_current("besu"),
+        )  # what is left empty is the proposal again
         await press(pilot, "ctrl+n")
         domain = app.screen.query_one("#field-clusters-1-domain", Input)
         before = domain.value

@@ -23,6 +23,7 @@ from bevel_tui.ui.dashboard.cli_callbacks import Tools
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.yaml_text import yaml_content
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -77,7 +78,7 @@ class AdoptionScreen(BaseScreen):
         except NoNetworkError:
             networks = ()
         except BevelError as error:
-            self._show_message("\n".join((error.message, *error.details, "", error.remedy)))
+            self._show_message(format_problem(from_error(error)))
             return
         self._found = [
             network
@@ -102,7 +103,7 @@ class AdoptionScreen(BaseScreen):
         try:
             adopted = await asyncio.to_thread(chosen.describe)
         except BevelError as error:
-            self._show_message("\n".join((error.message, *error.details, "", error.remedy)))
+            self._show_message(format_problem(from_error(error)))
             return
         self._show_message("Press Enter to see the preset that describes the network.")
         self.app.push_screen(AdoptedScreen(self._tools, adopted))

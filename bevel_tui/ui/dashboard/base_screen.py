@@ -28,10 +28,8 @@ Tab = Literal["yaml", "events", "logs"]
 
 #: for screens with a list of objects or findings
 INSPECT = (
-    Binding("y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show the YAML for the selected object"),
-    Binding(
-        "d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show the object's state and events"
-    ),
+    Binding("y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show its YAML"),
+    Binding("d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show its state and events"),
     Binding("l", "inspect('logs')", "Logs", id="dashboard.logs", tooltip="Show its logs"),
 )
 

@@ -18,6 +18,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.endpoint_commands import call, find_loopbacks
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.reachability import endpoints
 from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import clean
@@ -120,6 +121,6 @@ class ConnectionScreen(BaseScreen):
         try:
             summary_lines = await self._tools.connect(self._network, folder)
         except BevelError as error:
-            self.notify(clean(f"{error.message} {error.remedy}"), severity="error")
+            self.notify(format_problem(from_error(error)), severity="error")
             return
         self.notify("\n".join(map(clean, summary_lines)), title="Connection files", timeout=10)

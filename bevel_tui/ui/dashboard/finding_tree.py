@@ -1,14 +1,25 @@
-"""Findings as a tree: root causes at the top, their consequences folded below them."""
+"""Findings as a tree: one row for each cause, with its places and its consequences folded below it.
+
+A row has three columns: the cause, where it is, and its code. The code is the first to go if there is no room.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from rich.cells import cell_len
 from rich.text import Text
 
+from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.widgets.outline import Branch, Outline
-from bevel_tui.views.finding_subject import is_lost_organization, name_subject
-from bevel_tui.views.state_labels import clean, glyph, style, word
+from bevel_tui.views.finding_subject import is_lost_organization
+from bevel_tui.views.problems import from_finding, merge_equal
+from bevel_tui.views.state_labels import clean, glyph, plural, style
+
+#: the most cells of the columns for the cause and the place
+_CAUSE_WIDTH, _PLACE_WIDTH = 60, 56
 
 
 class Findings(Outline[Finding]):
@@ -16,40 +27,77 @@ class Findings(Outline[Finding]):
 
     def __init__(self, *, id: str) -> None:
         super().__init__("findings", id=id)
-        self._shown: tuple[Finding, ...] | None = None
+        self._shown: object = None
+
+    @property
+    def selected(self) -> Finding | None:
+        """The finding under the cursor. For a cause with several places, it is the first one."""
+        return self.cursor_node.data if self.cursor_node is not None else None
 
     def show(self, diagnosis: Diagnosis, among: frozenset[str] | None = None) -> None:
         """Show a diagnosis. `among` limits the tree to root causes with these ids."""
-        roots = tuple(f for f in diagnosis.roots if among is None or f.id in among)
+        roots = [f for f in diagnosis.roots if among is None or f.id in among]
         shown_findings = tuple(f for f in diagnosis.findings if among is None or diagnosis.chain(f)[-1].id in among)
-        if shown_findings != self._shown:
-            self._shown = shown_findings
-            self.fill([_finding_branch(diagnosis, finding) for finding in roots])
+        room = self.app.size.width - 6
+        if (shown_findings, room) == self._shown:
+            return
+        self._shown = (shown_findings, room)
+        groups = group_by_cause(roots)
+        widths = (
+            max((cell_len(_name_cause(group[0])) for group in groups), default=0),
+            max((cell_len(_name_places(group)) for group in groups), default=0),
+        )
+
+        def make_branch(group: Sequence[Finding], depth: int = 0) -> Branch[Finding]:
+            first = group[0]
+            members = group if len(group) > 1 else diagnosis.consequences(first)
+            below = tuple(make_branch([member], depth + 1) for member in members)
+            label = finding_label(group, widths, room - 2 * depth)
+            return Branch((first.id, len(group) > 1), label if below else Text("  ") + label, first, below)
+
+        self.fill([make_branch(group) for group in groups])
 
 
-def _finding_branch(diagnosis: Diagnosis, finding: Finding) -> Branch[Finding]:
-    below = tuple(_finding_branch(diagnosis, consequence) for consequence in diagnosis.consequences(finding))
-    return Branch(finding.id, finding_label(finding, _count_consequences(diagnosis, finding)), finding, below)
+def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
+    """The findings, with those together that the problem's layout merges."""
+    groups: list[list[Finding]] = []
+    for finding in findings:
+        problem = from_finding(finding)
+        equal = (
+            g for g in groups if g[0].code == finding.code and len(merge_equal([from_finding(g[0]), problem])) == 1
+        )
+        if (group := next(equal, None)) is None:
+            groups.append([finding])
+        else:
+            group.append(finding)
+    return groups
 
 
-def finding_label(finding: Finding, below: int = 0) -> Text:
-    """One line: severity, code, place and cause. The line may be cut, and findings of one code differ in their places."""
-    place = f"{finding.namespace}/{finding.name}" if finding.namespace else finding.cluster
-    if is_lost_organization(finding):
-        place = finding.namespace or finding.cluster
-    more = f"  (+{below})" if below else ""
-    return Text.assemble(
-        (f"{glyph(finding.severity)} {word(finding.severity)} ", style(finding.severity)),
-        (f"{finding.code} ", "bold"),
-        (more.strip() + " " if more else "", "dim"),
-        (clean(f"{place}  "), "dim"),
-        clean(get_short_cause(finding)),
-        (clean(f"  {name_subject(finding)} in {finding.cluster}"), "dim"),
+def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), room: int = 200) -> Text:
+    """The row of findings with one cause. `widths` align the cause and the place with those of other rows."""
+    first = group[0]
+    cause = _name_cause(first).ljust(min(widths[0], _CAUSE_WIDTH))
+    label = Text.assemble(
+        (f"{glyph(first.severity)} ", style(first.severity)),
+        (cause, "bold" if first.severity == "error" else ""),
+        f"  {_name_places(group).ljust(min(widths[1], _PLACE_WIDTH))}",
         no_wrap=True,
-        overflow="ellipsis",
     )
+    if label.cell_len + len(first.code) + 2 <= room:
+        label.append(f"  {first.code}", "dim")
+    label.rstrip()
+    label.truncate(room, overflow="ellipsis", pad=True)
+    return label
 
 
-def _count_consequences(diagnosis: Diagnosis, finding: Finding) -> int:
-    below = diagnosis.consequences(finding)
-    return len(below) + sum(_count_consequences(diagnosis, consequence) for consequence in below)
+def _name_cause(finding: Finding) -> str:
+    entry = BY_CODE.get(finding.code)
+    return clean(entry.title if entry is not None else get_short_cause(finding))
+
+
+def _name_places(group: Sequence[Finding]) -> str:
+    first = group[0]
+    if len(group) > 1:
+        return clean(f"{plural(len(group), 'place')} in {', '.join(dict.fromkeys(each.cluster for each in group))}")
+    name = first.namespace if is_lost_organization(first) else first.name
+    return clean(first.cluster if name in (None, "", first.cluster) else f"{name} in {first.cluster}")

@@ -36,6 +36,7 @@ from bevel_tui.views.ledger_explorer import (
     fold_blocks,
     list_details,
 )
+from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
@@ -296,7 +297,7 @@ class LedgerScreen(BaseScreen):
                 self._network, name, channel=self._query.channel, kubeconfig=self._kubeconfig
             )
         except BevelError as error:
-            self.notify(clean(f"{error.message} {error.remedy}"), severity="error")
+            self.notify(format_problem(from_error(error)), severity="error")
             return
         if entry is None:
             self.notify(clean(f"The ledger has no block or transaction {name}."), severity="warning")

@@ -17,6 +17,20 @@ from bevel_tui.views.text_filter import is_match
 LINES = 5_000
 #: the time that the API server puts before a line
 _TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d) ?")
+#: the level of a line in the formats of log4j, zap, geth, logfmt and JSON, and the first line of a crash
+_ERROR = re.compile(
+    r"""\b(ERRO|ERROR|FATA|FATAL|PANI|PANIC|CRIT|CRITICAL)\b|level"?[=:] ?"?(error|fatal|panic)|\b(panic|Error|error): """
+)
+_WARNING = re.compile(r"""\b(WARN|WARNING)\b|level"?[=:] ?"?warn|\b[Ww]arning: """)
+
+
+def mark_level(text: Text) -> None:
+    """Colour a line with an error or a warning. Its level is also bold and underlined, for terminals without colour."""
+    for pattern, colour in ((_ERROR, "red"), (_WARNING, "yellow")):
+        if level := pattern.search(text.plain):
+            text.stylize(colour)
+            text.stylize("bold underline", *level.span())
+            return
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,13 +43,14 @@ class LogEntry:
 
 
 class _PatternHighlighter(RegexHighlighter):
-    """Marks the words that the user searches."""
+    """Marks errors, warnings, and the words that the user searches."""
 
     def __init__(self) -> None:
         self.pattern = ""
 
     def highlight(self, text: Text) -> None:
         """Mark them."""
+        mark_level(text)
         words = [re.escape(word) for word in self.pattern.split() if not word.startswith("!")]
         if words:
             text.highlight_regex(f"(?i){'|'.join(words)}", "reverse")

@@ -27,9 +27,8 @@ from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.yaml_text import yaml_lines
 from bevel_tui.views.objects import Subject, describe_object, find_containers
 from bevel_tui.views.report.kept_logs import find_recorded
-from bevel_tui.views.run_panels import wrap
-from bevel_tui.views.state_labels import clean
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.state_labels import Line, clean
+from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.views.time_formats import time_of_day
 
 #: kinds of objects that this screen can show
@@ -74,7 +73,7 @@ class ObjectScreen(SourceScreen):
         self.previous = False
         self._tab: Tab = tab
         self._yaml = "Reading..."
-        self._state = ""
+        self._state: list[Line] = []
         self._followed: tuple[tuple[str, str], ...] = ()
         self._recorded: FindingRaised | None = None
 
@@ -85,11 +84,11 @@ class ObjectScreen(SourceScreen):
             )
             yield with_help(
                 Lines(id="events"),
-                "Conditions and containers, followed by events for this object and its pods. Clusters keep events for an hour.",
+                "Conditions, containers and events. Clusters keep events for an hour.",
             )
             yield with_help(
                 LogBox(id="log"),
-                "Live logs from all containers. Press / to filter, t for timestamps, c to choose a container, or p for the previous logs.",
+                "Live logs from all containers. / filters them.",
             )
 
     def on_mount(self) -> None:
@@ -122,7 +121,7 @@ class ObjectScreen(SourceScreen):
         yaml_box, state_box = self.query_one("#yaml", Lines), self.query_one("#events", Lines)
         yaml_box.show(yaml_lines(self._yaml, Canvas(yaml_box.room)))
         canvas = Canvas(state_box.room)
-        state_box.show([line for text in self._state.splitlines() for line in wrap(canvas, text, hang=4) or [()]])
+        state_box.show([line for spans in self._state for line in wrap(canvas, *spans, hang=10)])
 
     def draw(self, snapshot: Snapshot) -> None:
         state = describe_object(snapshot, self.subject)

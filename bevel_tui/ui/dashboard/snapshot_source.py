@@ -33,11 +33,14 @@ from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.own_preset import read_verb, use_own_preset
+from bevel_tui.views.pod_usage import UsageHistory
 
 #: the most changes that are remembered
 KEPT = 500
 #: seconds between two looks of a screen
 LOOK = 0.25
+#: seconds between two readings of CPU and memory; metrics-server has new ones no more often
+_USAGE_PERIOD = 15.0
 
 
 @lru_cache(maxsize=1)
@@ -52,6 +55,7 @@ class Watch(Protocol):
     def networks(self) -> tuple[Network, ...]: ...
     async def probe(self, network: str | None = None) -> None: ...
     async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> dict[str, Any] | None: ...
+    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]: ...
     async def logs(
         self,
         cluster: str,
@@ -108,11 +112,13 @@ class Source:
         self.diagnosis = Diagnosis()
         self.overview: Overview | None = None
         self.timeline: deque[Entry] = deque(maxlen=KEPT)
-        self.revision = 0
+        self.usage = UsageHistory()
+        self.revision = self.usage_revision = 0
         self.problem: BevelError | None = None
         self.watch: Watch | None = None
         #: results of pods that the user has started
         self._pod_checks: tuple[CheckResult, ...] = ()
+        self._has_snapshot = asyncio.Event()
         self._entering = watch
         self.kubeconfig = kubeconfig
         self._clock = clock
@@ -133,6 +139,18 @@ class Source:
         except BevelError as error:
             self.problem = error
             self.revision += 1
+
+    async def follow_usage(self) -> None:
+        """Read CPU and memory until cancelled. The metrics API cannot be watched."""
+        await self._has_snapshot.wait()
+        while self.watch is not None and self.overview is not None:
+            places = [row.place for cluster in self.overview.clusters for row in cluster.organizations]
+            keys = [(place.cluster, name) for place in places if place.organization for name in place.namespaces]
+            answers = await asyncio.gather(*(self.watch.read_pod_metrics(*key) for key in keys))
+            for key, pod_metrics in zip(keys, answers, strict=True):
+                self.usage.record(*key, pod_metrics)
+            self.usage_revision += any(answers)
+            await asyncio.sleep(_USAGE_PERIOD)
 
     def add_checks(self, results: Sequence[CheckResult]) -> None:
         """Show these results of pods in the clusters until later ones replace them."""
@@ -166,6 +184,7 @@ class Source:
         self.snapshot, self.diagnosis = snapshot, diagnosis
         self.overview = overview(snapshot, diagnosis)
         self.revision += 1
+        self._has_snapshot.set()
 
     def network(self, name: str) -> Network | None:
         """The network of this name, from its clusters or from a preset."""

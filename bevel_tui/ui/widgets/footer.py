@@ -19,13 +19,13 @@ from bevel_tui.key_bindings import NO_KEY
 _GIVE_WAY = (
     "jump",
     "shell",
+    "adopt",
     "go",
     "open_filter",
     "review",
     "again",
     "move",
     "prompt",
-    "adopt",
     "filter",
     "checks",
 )

@@ -74,6 +74,13 @@ class Table(DataTable[Text]):
 
     # ------------------------------------------------------------ rows
 
+    def set_columns(self, labels: Sequence[str]) -> None:
+        """Use these columns from the next `fill` on. With other columns than before, the order and the cursor start anew."""
+        if [column.label.plain.rstrip(" ↑↓") for column in self.ordered_columns] != list(labels):
+            self._sorted_column = None
+            self.clear(columns=True)
+            self.add_columns(*map(plain_cell, labels))
+
     def fill(self, rows: Iterable[Row]) -> None:
         """Show these rows, filtered and sorted as the user wants. The cursor stays on its row. On the first row it stays
         at the top, so that a new urgent row is selected.

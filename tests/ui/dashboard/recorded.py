@@ -170,6 +170,7 @@ class Played:
         self.refuse = refuse
         self.probed: list[str | None] = []
         self.stamped = False
+        self.pod_metrics: list[dict[str, Any]] = []
         self.lines = ("starting", "\x1b[31mred?\x1b[0m", "ready")
 
     async def __aenter__(self) -> Played:
@@ -200,6 +201,9 @@ class Played:
             "metadata": {"name": name, "namespace": namespace, "managedFields": [1]},
             "spec": {"a": "b"},
         }
+
+    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]:
+        return self.pod_metrics
 
     async def logs(
         self,

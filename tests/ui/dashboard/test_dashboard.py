@@ -10,7 +10,7 @@ from typing import Any, cast
 import pytest
 from textual.pilot import Pilot
 from textual.screen import Screen
-from textual.widgets import ContentSwitcher, DataTable, Log, Static, Tree
+from textual.widgets import ContentSwitcher, Log, Static, Tree
 
 from bevel_tui import api
 from bevel_tui.output import diagnosis
@@ -115,7 +115,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compare) -> None:
     async with dashboard(Played(image_gone()), size) as (pilot, _):
-        await pilot.press("down", "enter")
+        await pilot.press("shift+tab", "down", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, PlaceScreen)
         snapshot(pilot, "dashboard-organization")
@@ -133,32 +133,19 @@ async def test_a_check_and_the_matrix(snapshot: Compare) -> None:
         await pilot.press("right", "right", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, CheckScreen)
-        assert pilot.app.screen.check.vantage == "east"
-        assert pilot.app.screen.check.status == "failed"
+        assert pilot.app.screen.checks[0].vantage == "east"
+        assert pilot.app.screen.checks[0].status == "failed"
 
 
-async def test_failed_checks_come_first_and_successful_ones_share_rows() -> None:
-    played = Played(healthy())
-    async with dashboard(played) as (pilot, source):
+async def test_the_tab_of_checks_selects_the_first_failure() -> None:
+    async with dashboard(Played(checked())) as (pilot, _):
         await pilot.press("2")
         await settle(pilot)
-        table = pilot.app.screen.query_one("#check-table", DataTable)
-        folded = table.row_count
-        assert 0 < folded < len(healthy().checks) / 3
-        played.queue.put_nowait(checked())
-        await drawn(pilot, source, 2)
-        assert (table.cursor_row, table.scroll_offset.y) == (0, 0)
-        assert "✗ failed" in str(table.get_row_at(0)[0])
-        assert "✗ failed" in picture(pilot.app)
+        panel = pilot.app.focused
+        assert panel.selected.host == "member-carrier-1.west.example.test"
         await pilot.press("f")
         await settle(pilot)
-        assert table.row_count == len(checked().checks)
-        await pilot.press("end")
-        await settle(pilot)
-        assert table.cursor_row == table.row_count - 1
-        await pilot.press("home")
-        await settle(pilot)
-        assert "✗ failed" in picture(pilot.app)
+        assert panel.rows == [panel.selected]
 
 
 async def test_a_click_on_a_tab_shows_it() -> None:
@@ -357,7 +344,7 @@ async def test_what_keeps_it_from_beginning_is_said(snapshot: Compare) -> None:
     error = BevelError(Code.CONTEXT_UNKNOWN, "There is no context 'nowhere' in the kubeconfig.")
     async with dashboard(Played(refuse=error), (80, 24)) as (pilot, _):
         snapshot(pilot, "dashboard-refused")
-        assert "Remedy" in str(pilot.app.screen.query_one("#all-well", Static).render())
+        assert error.remedy in str(pilot.app.screen.query_one("#all-well", Static).render())
 
 
 async def test_an_object_that_cannot_be_read() -> None:
@@ -410,7 +397,7 @@ async def test_missing_release_is_repaired_by_a_deployment() -> None:
     assert retried == ["besu-two-clusters"]
 
 
-@pytest.mark.parametrize(("state", "keys"), [(healthy, ("down", "l")), (image_gone, ("6", "down", "enter"))])
+@pytest.mark.parametrize(("state", "keys"), [(healthy, ("down", "l")), (image_gone, ("6", "down", "down", "enter"))])
 async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
     async with dashboard(Played(state())) as (pilot, _):
         await pilot.press(*keys)
@@ -422,7 +409,7 @@ async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
 async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
     played = Played(healthy())
     async with dashboard(played) as (pilot, source):
-        for revision, (state, focused) in enumerate([(image_gone, "#finding-tree"), (healthy, "#nodes")], start=2):
+        for revision, (state, focused) in enumerate([(image_gone, "#finding-tree"), (healthy, "#node-table")], start=2):
             played.queue.put_nowait(state())
             await drawn(pilot, source, revision)
             assert pilot.app.focused is pilot.app.screen.query_one(focused)
@@ -439,5 +426,5 @@ def test_lost_organization_is_not_headed_by_a_release() -> None:
     place = {"cluster": "east", "namespace": "a-net", "kind": "Release", "name": "ledger-policies"}
     for verb, names_release in (("restore", False), ("deploy", True)):
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command=f"bevel-tui {verb}", **place)
-        for heading in (finding_label(finding), problem(finding, Canvas(80)), diagnosis.place(finding)):
+        for heading in (finding_label([finding]), problem(finding, Canvas(80)), diagnosis.place(finding)):
             assert ("ledger-policies" in str(heading)) == names_release

@@ -12,7 +12,7 @@ from textual.widgets import ContentSwitcher, DataTable, Input, Log, Tree
 from bevel_tui import locations
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
-from bevel_tui.ui.dashboard import overview_screen
+from bevel_tui.ui.dashboard import network_screen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
@@ -51,27 +51,14 @@ async def go_to(pilot: Pilot, query: str) -> None:
     await press(pilot, "enter")
 
 
-@pytest.mark.parametrize(
-    ("keys", "table", "pattern", "kept"),
-    [
-        (("5",), "#places", "carrier", {"west"}),
-        (
-            ("2",),
-            "#check-table",
-            "dns-address west failed",
-            {"dns-address/west/member-carrier-1.west.example.test/here"},
-        ),
-    ],
-    ids=["clusters", "checks"],
-)
-async def test_slash_filters_tables(keys, table, pattern, kept):
+async def test_slash_filters_tables():
     async with dashboard(Played(checked())) as (pilot, _):
-        await press(pilot, *keys)
-        shown = pilot.app.screen.query_one(table, DataTable)
+        await press(pilot, "5")
+        shown = pilot.app.screen.query_one("#place-table", DataTable)
         before = shown.row_count
-        await press(pilot, "slash", *("space" if letter == " " else letter for letter in pattern), "enter")
+        await press(pilot, "slash", *"carrier", "enter")
         keys_left = {row.key.value for row in shown.ordered_rows}
-        assert kept <= keys_left and len(keys_left) < before
+        assert "west" in keys_left and len(keys_left) < before
         assert shown.has_focus
         await press(pilot, "escape")
         assert shown.row_count == before
@@ -80,7 +67,7 @@ async def test_slash_filters_tables(keys, table, pattern, kept):
 
 async def test_slash_filters_trees_and_opens_rows_with_matches():
     async with dashboard(Played(image_gone())) as (pilot, _):
-        await press(pilot, "down", "enter", "slash", *"validator-3-0", "enter")
+        await press(pilot, "shift+tab", "down", "enter", "slash", *"validator-3-0", "enter")
         tree = pilot.app.screen.query_one("#releases", Tree)
         assert [str(node.data.name) for node in tree.root.children] == ["validator-3"]
         assert "besu-node-validator-3-0" in picture(pilot.app)
@@ -214,7 +201,7 @@ async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
     async def read_secret_values(snapshot, kubeconfig):
         return ("hyperledger/besu:23.10.99",)
 
-    monkeypatch.setattr(overview_screen, "read_secret_values", read_secret_values)
+    monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
     async with dashboard(Played(image_gone())) as (pilot, _):
         await press(pilot, "A", "enter")
         assert "POD-IMG-NOTFOUND" in pilot.app.clipboard

@@ -1,0 +1,197 @@
+"""The dashboard's tabs about clusters: their organizations, and the connections between them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from textual.app import ComposeResult
+from textual.containers import Vertical
+from textual.content import Content
+from textual.widgets import DataTable, Static
+
+from bevel_tui.diagnosis.health.judge import judge_links
+from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
+from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, matrix
+from bevel_tui.views.state_labels import clean, plural
+
+
+class ClustersTab(Vertical):
+    """Clusters and their organizations, and the selected row in words."""
+
+    def __init__(self, source: Source) -> None:
+        super().__init__(id="places")
+        self._source = source
+
+    def compose(self) -> ComposeResult:
+        yield with_help(
+            Table(id="place-table"),
+            "Enter shows the releases and objects of an organization.\n\n"
+            "Each row shows the most severe state among its findings, pods and releases. "
+            "The state is unknown if you do not have permission to read these resources.",
+        )
+        yield Static(id="about-place", classes="words")
+
+    @property
+    def selected(self) -> ClusterRow | OrganizationRow | None:
+        """The row under the cursor."""
+        return find_row(self._source.overview, self.query_one(Table).selected_key)
+
+    def draw(self) -> None:
+        """Show the newest overview."""
+        if self._source.overview is not None:
+            table = self.query_one(Table)
+            table.set_columns(("Cluster / organization", "State", "Pods", "Releases", "Ledger"))
+            table.fill(_place_rows(self._source.overview))
+            self.on_data_table_row_highlighted()
+
+    def on_data_table_row_highlighted(self) -> None:
+        """Describe the row under the cursor."""
+        row = self.selected
+        self.query_one("#about-place", Static).update(Content(describe_place(row) if row is not None else ""))
+
+
+class ConnectionsTab(Vertical):
+    """A cell for each direction between two clusters."""
+
+    def __init__(self, source: Source) -> None:
+        super().__init__(id="matrix")
+        self._source = source
+
+    def compose(self) -> ComposeResult:
+        yield with_help(
+            Table(id="matrix-table", cursor="cell"),
+            "Each cell shows whether pods in the row's cluster reach the column's gateway.",
+        )
+        yield Static(id="matrix-note")
+
+    def draw(self) -> None:
+        """Show the results of pods, and else what the ledger's nodes report."""
+        snapshot = self._source.snapshot
+        if snapshot is None:
+            return
+        path_results = matrix(snapshot.checks)
+        states = judge_links(snapshot) | {pair: check.status for pair, check in path_results.items()}
+        names, table = [cluster.cluster for cluster in snapshot.clusters], self.query_one(Table)
+        table.set_columns(["From / to", *names])
+        rows: list[Row] = []
+        for name in names:
+            cells = (
+                state_cell(states[name, to]) if (name, to) in states else plain_cell("not tested", "dim")
+                for to in names
+            )
+            rows.append((name, (plain_cell(name, "bold"), *cells)))
+        table.fill(rows)
+        table.display = bool(states)
+        note = self.query_one("#matrix-note", Static)
+        note.display = not path_results
+        origin = "are shown as the ledger's nodes report them" if states else "have not been tested yet"
+        note.update(
+            Content(
+                f"The connections between the clusters {origin}.\n"
+                "Press t to test them with a short-lived pod in each cluster."
+            )
+        )
+
+    def on_data_table_cell_selected(self, event: DataTable.CellSelected) -> None:
+        """Open the check behind a cell."""
+        snapshot, (row, column) = self._source.snapshot, event.coordinate
+        if snapshot is not None and column:
+            names = [cluster.cluster for cluster in snapshot.clusters]
+            if (check := matrix(snapshot.checks).get((names[row], names[column - 1]))) is not None:
+                self.app.push_screen(CheckScreen(check))
+
+
+def find_row(overview: Overview | None, key: str | None) -> ClusterRow | OrganizationRow | None:
+    """The row whose key is ``CLUSTER`` or ``CLUSTER/NETWORK/ORGANIZATION``."""
+    for cluster in overview.clusters if overview is not None else ():
+        if key == cluster.cluster:
+            return cluster
+        for organization in cluster.organizations:
+            if key == _place_key(organization):
+                return organization
+    return None
+
+
+def _format_share(pair: tuple[int, int], unit: str = "") -> str:
+    return f"{pair[0]}/{pair[1]}{unit}" if pair[1] else "-"
+
+
+def _place_rows(overview: Overview) -> list[Row]:
+    rows: list[Row] = []
+    for cluster in overview.clusters:
+        rows.append(
+            (
+                cluster.cluster,
+                (
+                    plain_cell(cluster.cluster, "bold"),
+                    state_cell(cluster.state),
+                    plain_cell(_format_share(_sum_pairs(org.pods for org in cluster.organizations))),
+                    plain_cell(_format_share(_sum_pairs(org.releases for org in cluster.organizations))),
+                    plain_cell(_reachability_text(cluster)),
+                ),
+            )
+        )
+        for org in cluster.organizations:
+            place = org.place
+            rows.append(
+                (
+                    _place_key(org),
+                    (
+                        plain_cell(f"  {place.organization or 'gateway'}"),
+                        state_cell(org.state),
+                        plain_cell(_format_share(org.pods)),
+                        plain_cell(_format_share(org.releases)),
+                        plain_cell(_ledger_text(org)),
+                    ),
+                )
+            )
+    return rows
+
+
+def _place_key(row: OrganizationRow) -> str:
+    return f"{row.place.cluster}/{row.place.network}/{row.place.organization}"
+
+
+def _sum_pairs(pairs: Iterable[tuple[int, int]]) -> tuple[int, int]:
+    all_pairs = list(pairs)
+    return sum(pair[0] for pair in all_pairs), sum(pair[1] for pair in all_pairs)
+
+
+def _reachability_text(cluster: ClusterRow) -> str:
+    """A short state; the details are below the table."""
+    check_counts = (cluster.dns, cluster.reach, cluster.matrix)
+    failed = sum(pair[1] - pair[0] for pair in check_counts)
+    return f"{plural(failed, 'check')} failed" if failed else "reachable" if cluster.reach[1] else ""
+
+
+def _ledger_text(row: OrganizationRow) -> str:
+    height = f"block {row.height}" if row.height is not None else ""
+    peers = plural(row.peers, "peer") if row.peers is not None else ""
+    return ", ".join(part for part in (height, peers) if part) or "-"
+
+
+def describe_place(row: ClusterRow | OrganizationRow) -> str:
+    """The facts of a cluster or an organization, on one line."""
+    if isinstance(row, OrganizationRow):
+        place = row.place
+        facts = [
+            f"network {place.network}",
+            f"namespace {', '.join(place.namespaces) or '-'}",
+            *([plural(row.errors, "error")] if row.errors else []),
+            *([plural(row.warnings, "warning")] if row.warnings else []),
+        ]
+    else:
+        facts = [
+            f"context {row.context}",
+            *([f"{_format_share(row.nodes)} Kubernetes nodes ready"] if row.nodes[1] else []),
+            *([f"Kubernetes {row.version}"] if row.version else []),
+            *([row.note] if row.note else []),
+            *([f"gateway {', '.join(row.addresses)}"] if row.addresses else []),
+            *([f"DNS checks {_format_share(row.dns)}"] if row.dns[1] else []),
+            *([f"connection checks {_format_share(row.reach)}"] if row.reach[1] else []),
+            *([f"between clusters {_format_share(row.matrix)}"] if row.matrix[1] else []),
+        ]
+    return clean(" · ".join(facts))

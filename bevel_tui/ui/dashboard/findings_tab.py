@@ -1,0 +1,91 @@
+"""The dashboard's tab Findings: the causes, and the selected one with its remedy. Without findings, it says why there are none."""
+
+from __future__ import annotations
+
+from textual.app import ComposeResult
+from textual.containers import Vertical
+from textual.content import Content
+from textual.widgets import Static
+
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.dashboard.finding_tree import Findings, group_by_cause
+from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.findings import finding_lines
+from bevel_tui.views.overview import Overview
+from bevel_tui.views.problems import draw_problem, format_problem, from_error, from_finding, merge_equal
+from bevel_tui.views.state_labels import clean, plural
+from bevel_tui.views.text_width import Canvas
+
+_HELP = "Enter opens a finding. Space shows what follows from it.\n\nA finding disappears after you fix its cause."
+
+
+class FindingsTab(Vertical):
+    """The tree of findings above the selected one."""
+
+    def __init__(self, source: Source) -> None:
+        super().__init__(id="findings")
+        self._source = source
+
+    def compose(self) -> ComposeResult:
+        yield Static(Content("Reading the clusters..."), id="all-well")
+        yield with_help(Findings(id="finding-tree"), _HELP)
+        preview = Lines(id="preview", classes="words")
+        preview.can_focus = False
+        yield preview
+
+    def draw(self) -> None:
+        """Show the newest diagnosis, or the error that keeps the dashboard from starting."""
+        source, note = self._source, self.query_one("#all-well", Static)
+        self.set_class(bool(source.diagnosis.findings), "-found")
+        self.query_one(Findings).show(source.diagnosis)
+        if source.snapshot is not None and source.overview is not None:
+            note.update(Content(_explain_no_findings(source.snapshot, source.overview)))
+        elif source.problem is not None:
+            note.update(Content("\n".join(map(clean, format_problem(from_error(source.problem)).splitlines()))))
+        self._show_selected()
+
+    def on_tree_node_highlighted(self) -> None:
+        """Describe the finding under the cursor."""
+        self._show_selected()
+
+    def on_lines_resized(self) -> None:
+        """Wrap the lines for the new width."""
+        self._show_selected()
+
+    def _show_selected(self) -> None:
+        tree, box, diagnosis = self.query_one(Findings), self.query_one("#preview", Lines), self._source.diagnosis
+        finding = tree.selected
+        if finding is None or tree.cursor_node is None:
+            return
+        canvas = Canvas(min(box.room, 120))
+        groups = group_by_cause(diagnosis.roots) if tree.cursor_node.parent is tree.root else []
+        group = next((group for group in groups if group[0].id == finding.id), [finding])
+        if len(group) > 1 or self.app.size.height < 30:  # a low terminal has room for the problem only
+            lines = draw_problem(merge_equal(map(from_finding, group))[0], canvas)
+        else:
+            lines = finding_lines(finding, diagnosis, canvas)
+        box.show(lines, finding.id)
+
+
+def _explain_no_findings(snapshot: Snapshot, overview: Overview) -> str:
+    if not overview.networks:
+        return (
+            "bevel-tui has not deployed a network to these clusters. To deploy one: bevel-tui deploy --preset FILE.\n\n"
+            "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, press n."
+        )
+    if overview.stopped == overview.networks:
+        return f"Stopped: {', '.join(overview.stopped)}. The ledger data is kept. Press m to resume or purge."
+    waiting = sum(org.state == "waiting" for cluster in overview.clusters for org in cluster.organizations)
+    if waiting:
+        return f"No problems. {plural(waiting, 'organization')} not ready yet."
+    checked = f" {plural(len(snapshot.checks), 'check')} ran." if snapshot.checks else ""
+    unseen = (
+        f" Clusters skipped because their contexts are missing from the kubeconfig: {', '.join(snapshot.unseen)}."
+        if snapshot.unseen
+        else ""
+    )
+    is_known = all(line.facts.get("answer") != "unknown" for line in list_ledger_lines(snapshot))
+    return f"No problems{'' if is_known else ' in what could be examined'}.{checked}{unseen}"

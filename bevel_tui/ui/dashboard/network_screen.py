@@ -1,0 +1,177 @@
+"""The dashboard's keys that act on a whole network. They only need to know which network is selected."""
+
+from __future__ import annotations
+
+from bevel_tui.api.evidence import read_secret_values
+from bevel_tui.network.model import Network
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.dashboard.action_dialog import Retry
+from bevel_tui.ui.dashboard.base_screen import SourceScreen
+from bevel_tui.ui.dashboard.cli_callbacks import Tools
+from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.network_keys import VERBS
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.dialog import Answer, Dialog
+from bevel_tui.views.assistant_text import write_prompt
+from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.state_labels import clean
+
+
+class NetworkScreen(SourceScreen):
+    """A screen on which one network is selected. Subclasses bind the actions, and define `name_selected_network`."""
+
+    def __init__(self, source: Source, *, retry: Retry | None, tools: Tools | None) -> None:
+        super().__init__(source, retry=retry)
+        source.manage = self._manage_place if tools is not None and tools.setup is not None else None
+        self._tools = tools
+
+    def name_selected_network(self) -> str:
+        """Empty if there is no network."""
+        raise NotImplementedError
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Offer a key only if there is something to use it on."""
+        has_network = bool(self.source.overview and self.source.overview.networks)
+        if action == "prompt":
+            return bool(self.source.diagnosis.findings)
+        if action == "ledger":
+            return has_network
+        if action in ("connect", "test_paths"):
+            return has_network and self._tools is not None
+        if action in ("menu", "manage"):
+            return has_network and self.source.manage is not None and not self.source.readonly
+        if action == "adopt":
+            return self._tools is not None
+        return super().check_action(action, parameters)
+
+    def action_prompt(self) -> None:
+        """Show the findings as a prompt, so that the user can read it before copying it. Nothing is sent."""
+        self.run_worker(self._offer_prompt(), name="prompt", group="prompt", exclusive=True)
+
+    async def _offer_prompt(self) -> None:
+        snapshot, diagnosis = self.source.snapshot, self.source.diagnosis
+        if snapshot is None:
+            return
+        try:
+            secret_values = await read_secret_values(snapshot, self.source.kubeconfig)
+        except BevelError as error:
+            self.notify(format_problem(from_error(error)), title="The secrets to mask cannot be read", severity="error")
+            return
+        self.app.push_screen(CopyDialog([("Prompt", "", write_prompt(snapshot, diagnosis, secret_values))]))
+
+    def action_menu(self) -> None:
+        """List the actions on the selected network."""
+        overview = self.source.overview
+        answers = [
+            Answer(str(index), verb.tooltip, "+" if verb.key == "plus" else verb.key)
+            for index, verb in enumerate(VERBS)
+        ]
+
+        async def chosen(answer: str | None) -> None:
+            if answer is not None:
+                await self.run_action(VERBS[int(answer)].action)
+
+        if overview is not None and self.name_selected_network() in overview.stopped:
+            self.action_manage("offer_resumption")
+        elif overview is not None:
+            title = f"Network {clean(self.name_selected_network())}"
+            self.app.push_screen(Dialog(title, "These keys also work without this menu.", answers), chosen)
+
+    def action_manage(self, verb: str, name: str | None = None) -> None:
+        """Begin an action on the selected network, or on the one of this name."""
+        from bevel_tui.ui.wizard.network_actions import NetworkActions
+
+        overview, setup = self.source.overview, self._tools.setup if self._tools is not None else None
+        network = self._selected_network(name) if overview is not None else None
+        if overview is not None and setup is not None and network is not None:
+            getattr(NetworkActions(self.app, setup, network, simulated=overview.simulated), verb)()
+
+    def _manage_place(self, verb: str, cluster: str, namespace: str | None) -> None:
+        networks = self.source.snapshot.networks if self.source.snapshot is not None else ()
+        self.action_manage(verb, next((n.name for n in networks if namespace in n.namespaces.get(cluster, ())), None))
+
+    def _selected_network(self, name: str | None = None) -> Network | None:
+        network = self.source.network(name or self.name_selected_network())
+        if network is None:
+            self.notify("This network's inventory cannot be read.", severity="warning")
+        return network
+
+    def action_test_paths(self) -> None:
+        """Test the connections between the clusters, after a question: the test starts pods."""
+        overview = self.source.overview
+        if self._tools is None or overview is None:
+            return
+        if self.source.readonly:
+            self.notify("The dashboard was started with --readonly and cannot start pods.", severity="warning")
+            return
+        tools, network = self._tools, self._selected_network()
+        if network is None:
+            return
+
+        async def run_test() -> None:
+            try:
+                self.source.add_checks(await tools.test_paths(network))
+            except BevelError as error:
+                self.notify(format_problem(from_error(error)), severity="error")
+
+        def answered(answer: str | None) -> None:
+            if answer == "test":
+                self.notify("Testing the connections. This takes a few seconds.")
+                self.run_worker(run_test(), name="paths", group="paths", exclusive=True)
+
+        text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
+        answers = (Answer("not", "Not now", "n"), Answer("test", "Test", "t"))
+        self.app.push_screen(Dialog("Test the connections between the clusters?", text, answers), answered)
+
+    def action_ledger(self) -> None:
+        """Follow the ledger of the selected network."""
+        from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
+
+        overview = self.source.overview
+        network = self._selected_network() if overview is not None else None
+        if overview is not None and network is not None:
+            self.app.push_screen(
+                LedgerScreen(
+                    network,
+                    kubeconfig=self.source.kubeconfig,
+                    simulated=overview.simulated,
+                    pods=not self.source.readonly,
+                )
+            )
+
+    def action_connect(self) -> None:
+        """Show the connection data of the selected network."""
+        from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
+
+        overview = self.source.overview
+        if self._tools is None or overview is None:
+            return
+        network = self._selected_network()
+        if network is None:
+            return
+        gateways = {row.cluster: row.addresses for row in overview.clusters}
+        screen = ConnectionScreen(
+            self._tools, network, simulated=overview.simulated, gateways=gateways, kubeconfig=self.source.kubeconfig
+        )
+        self.app.push_screen(screen)
+
+    def action_adopt(self) -> None:
+        """Look for networks that others deployed."""
+        from bevel_tui.ui.dashboard.adoption_screen import AdoptionScreen
+
+        if self._tools is not None:
+            self.app.push_screen(AdoptionScreen(self._tools, _known_places(self.source.snapshot)))
+
+
+def _known_places(snapshot: Snapshot | None) -> frozenset[tuple[str, str]]:
+    """(context, namespace) of all networks that the dashboard knows."""
+    if snapshot is None:
+        return frozenset()
+    contexts = {cluster.cluster: cluster.context for cluster in snapshot.clusters}
+    return frozenset(
+        (contexts.get(cluster, cluster), namespace)
+        for network in snapshot.networks
+        for cluster, namespaces in network.namespaces.items()
+        for namespace in namespaces
+    )
