@@ -191,6 +191,13 @@ class BevelApp(OrderedKeys[int]):
             yield Command(run_name.capitalize(), "run", partial(self.show_run, session))
         yield Command("Quit", "q", self.action_quit)
 
+    def action_press_key(self, key: str) -> None:
+        """Press a key that a dialog names in its border. The click has taken the focus, so its last field gets it back."""
+        fields = list(self.screen.query("Input")) or self.screen.focus_chain[:1]
+        if self.focused is None and fields:
+            self.screen.set_focus(fields[-1])
+        self.simulate_key(key)
+
     def return_to(self, screen: Screen[Any]) -> None:
         """Close the screens above this one."""
         while self.screen is not screen:

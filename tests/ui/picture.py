@@ -22,7 +22,7 @@ FOLDER = Path(__file__).parents[2] / "docs" / "pictures"
 #: snapshot -> the page of docs/ that shows it
 SHOWN = {
     "ledger-120x40": "applications.md",
-    "clusters-120x40": "wizard.md",
+    "gateway-120x40": "wizard.md",
     "review-120x40": "wizard.md",
     "deploy-running-120x40": "reference/screens.md",
     "deploy-done-120x40": "reference/screens.md",

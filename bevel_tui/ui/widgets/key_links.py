@@ -12,7 +12,7 @@ def link_keys(*keys: tuple[str, str]) -> Content:
     """One line for pairs of a key and what it does."""
     return Content("   ").join(
         Content.assemble((_NAMES.get(key, key), "bold $primary"), (f" {action}", "$foreground")).stylize(
-            Style.from_meta({"@click": f"app.simulate_key({key!r})"})
+            Style.from_meta({"@click": f"app.press_key({key!r})"})
         )
         for key, action in keys
     )
