@@ -8,6 +8,7 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
+from rich.text import Text
 from textual.pilot import Pilot
 from textual.screen import Screen
 from textual.widgets import ContentSwitcher, Log, Static, Tree
@@ -23,7 +24,9 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.check_screen import CheckScreen
 from bevel_tui.ui.dashboard.cli_callbacks import Tools
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label
+from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label, group_by_cause
+from bevel_tui.ui.dashboard.log_box import mark_level
+from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, Subject
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
@@ -428,3 +431,49 @@ def test_lost_organization_is_not_headed_by_a_release() -> None:
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command=f"bevel-tui {verb}", **place)
         for heading in (finding_label([finding]), problem(finding, Canvas(80)), diagnosis.place(finding)):
             assert ("ledger-policies" in str(heading)) == names_release
+
+
+async def test_nodes_show_cpu_and_memory_only_with_metrics() -> None:
+    played = Played(healthy())
+    async with dashboard(played) as (pilot, _):
+        assert "Memory" not in picture(pilot.app)
+    played = Played(healthy())
+    usages = [{"usage": {"cpu": "150000000n", "memory": "524288Ki"}}, {"usage": {"cpu": "25m", "memory": "1Gi"}}]
+    played.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
+    async with dashboard(played) as (pilot, source):
+        await drawn(pilot, source, 1)
+        (line,) = [line for line in picture(pilot.app).splitlines() if "✓ member-supplychain-1" in line]
+        assert {"175m", "1.5Gi"} <= set(line.split())
+
+
+async def test_a_failed_node_comes_first_with_its_cause() -> None:
+    async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
+        await pilot.press("6")
+        await settle(pilot)
+        node = pilot.app.screen.query_one(NodesTab).selected
+        assert (node.pod, node.condition.words, node.cause.code) == (POD, "ImagePullBackOff", "POD-IMG-NOTFOUND")
+
+
+def test_equal_causes_are_one_row_that_begins_with_the_cause() -> None:
+    fields = {"code": "POD-IMG-NOTFOUND", "cluster": "east", "kind": "Pod", "name": "peer0-0", "remedy": "Push it."}
+    findings = [Finding(namespace=name, cause=cause, **fields) for name, cause in zip("abc", "xyx", strict=True)]
+    groups = group_by_cause(findings)
+    assert [[finding.namespace for finding in group] for group in groups] == [["a", "c"], ["b"]]
+    label = finding_label(groups[0]).plain
+    assert label.index("An image is missing") < label.index("2 places") < label.index("POD-IMG-NOTFOUND")
+
+
+@pytest.mark.parametrize(
+    ("line", "colour"),
+    [
+        ("2026-11-27 05:00:01.442+00:00 | main | WARN  | Besu | no peers", "yellow"),
+        ("2026-11-27 05:00:01.442 UTC 0007 ERRO [core.comm] handshake failed", "red"),
+        ('{"level":"error","msg":"lost"}', "red"),
+        ("panic: runtime error", "red"),
+        ("INFO  0 errors and no warning so far", None),
+    ],
+)
+def test_log_lines_are_marked_by_their_level(line, colour) -> None:
+    marked = Text(line)
+    mark_level(marked)
+    assert next((span.style for span in marked.spans), None) == colour

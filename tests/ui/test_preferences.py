@@ -1,0 +1,73 @@
+"""What a user has chosen stays: a keymap wins over new default keys, and a theme lasts. Failures need no colour."""
+
+from __future__ import annotations
+
+import pytest
+from textual.content import Content
+from textual.widgets import Static
+
+from bevel_tui import settings
+from bevel_tui.key_bindings import NO_KEY, complete_keymap
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.help_screen import group_keys
+from tests.ui.dashboard.recorded import Played, image_gone
+from tests.ui.dashboard.test_dashboard import dashboard
+from tests.ui.snapshot import _printed, picture, running, settle
+
+
+class Results(BaseScreen):
+    def body(self):
+        yield Static(Content.assemble(("✓ good", "$success"), " plain ", ("✗ bad", "$error")))
+
+
+async def test_q_quits():
+    async with running(BevelApp(Results()), (80, 24)) as pilot:
+        assert "q Quit" in picture(pilot.app)
+        await pilot.press("q")
+    assert pilot.app.return_value == 0
+
+
+async def test_a_keymap_that_uses_q_keeps_its_meaning(tmp_path):
+    (tmp_path / "settings.yaml").write_text('keymap: {back: "escape,q"}\n')
+    app = BevelApp(Results(), keymap=settings.load(tmp_path / "settings.yaml").keymap)
+    async with running(app, (80, 24)) as pilot:
+        await app.push_screen(Results())
+        await pilot.press("q", "q")
+        await settle(pilot)
+        assert app.is_running and app.return_value is None and len(app.screen_stack) == 1
+        assert picture(app).splitlines()[-1].endswith("^q Quit")
+
+
+@pytest.mark.parametrize(
+    ("keymap", "action", "keys"),
+    [
+        ({"reach.again": "c"}, "reach.connect", NO_KEY),
+        ({"dashboard.logs": "right"}, "hosts.right", NO_KEY),
+        ({"run.retry": "w"}, "reach.watch", "w"),
+        ({"leave": "Q"}, "leave", "Q"),
+    ],
+)
+def test_new_defaults_give_way_on_their_own_screen(keymap, action, keys):
+    assert complete_keymap(keymap)[action] == keys
+
+
+def test_a_chosen_theme_stays_until_the_setting_changes():
+    BevelApp(Results(), theme="nord").choose_theme("light")
+    assert [BevelApp(Results(), theme=setting).theme for setting in ("nord", "dracula")] == ["light", "dracula"]
+
+
+async def test_without_colour_a_failure_is_the_brightest_text(monkeypatch):
+    monkeypatch.setenv("NO_COLOR", "1")
+    async with running(BevelApp(Results()), (80, 24)) as pilot:
+        styles = {segment.text.strip(): segment.style for segment in _printed(pilot.app)._record_buffer}
+    greys = [styles[text].color.triplet.red for text in ("✓ good", "plain", "bad")]
+    assert greys == sorted(set(greys))
+    assert styles["✗"].reverse
+
+
+async def test_help_groups_the_keys_by_panel():
+    async with dashboard(Played(image_gone())) as (pilot, _):
+        groups = group_keys(pilot.app.screen)
+    assert [row.keys for row in groups["Tabs"]] == list("123456")
+    assert (next(iter(groups)), list(groups)[-1]) == ("Selected row", "Everywhere")
