@@ -9,6 +9,7 @@ from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.checks import CheckResult
@@ -208,13 +209,18 @@ def _organization_row(
         if (node.cluster, node.organization) == (place.cluster, place.organization)
         and node.network in {"", place.network}
     ]
+    networks = [network for network in snapshot.networks if network.name == place.network]
+    state: State
+    if cluster.access.state == "ok" and any(place.organization in judge_health(snapshot, n).blocked for n in networks):
+        state = "failed"  # a finding has one place, but a partition stops the clients on both sides
+    elif seen:
+        counts = ((well, len(pods)), (deployed, total))
+        state = _organization_state(cluster, organization_findings, *counts, bool(release_statuses))
+    else:
+        state = _unseen_state(organization_findings)
     return OrganizationRow(
         place,
-        _organization_state(
-            cluster, organization_findings, (well, len(pods)), (deployed, total), bool(release_statuses)
-        )
-        if seen
-        else _unseen_state(organization_findings),
+        state,
         (well, len(pods) + stopped),
         (deployed, total),
         _highest_block(figures),

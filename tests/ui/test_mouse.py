@@ -18,6 +18,7 @@ async def click(pilot, text, *, shift=1):
     rows = [row for row, line in enumerate(lines) if text in line]
     assert rows, f"no {text!r} in\n{picture(pilot.app)}"
     await pilot.click(offset=(lines[rows[-1]].index(text) + shift, rows[-1]))
+    await settle(pilot)
     await ready_now(pilot)
 
 

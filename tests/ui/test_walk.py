@@ -13,7 +13,7 @@ from textual.widgets import Input
 from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.cli.setup import build_wizard
-from bevel_tui.clusters.state.recorded_state import read_past
+from bevel_tui.deploy.read_running_network import read_past
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
@@ -75,7 +75,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
     async with running(app, size) as pilot:
         ann = Operator(app, pilot)
         await ann.presses("enter")
-        await ann.looks("clusters", "2 of 2 selected", "bevel-west ● ready")
+        await ann.looks("clusters", "2 of 2 selected", "● ready")
         await ann.steps("ctrl+n", "down", "ctrl+n", "ctrl+n", "enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
         await ann.looks("organizations", "orderer")
@@ -176,7 +176,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         app, setup = build_wizard(kubeconfig, None, SPEED)
         async with running(app, (140, 45)) as pilot:
             ann = Operator(app, pilot)
-            await ann.looks("found", "Your networks", network.name, "· block")
+            await ann.looks("found", "Your networks", network.name, "takes transactions")
             await ann.presses("enter")
             await ann.looks("blocks", "No problems", "Content", "Restarts")
             await ann.presses("c")

@@ -118,7 +118,7 @@ async def test_colon_lists_the_objects_of_a_kind(query, snapshot):
 async def test_colon_goes_to_pages_and_quits():
     async with dashboard(Played(checked())) as (pilot, _):
         await go_to(pilot, "changes")
-        assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline-table"
+        assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
         await go_to(pilot, f"pod {POD}")
         await go_to(pilot, "dashboard")
         assert isinstance(pilot.app.screen, DashboardScreen)
