@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import NamedTuple
 
@@ -90,10 +90,6 @@ class Drawing:
     links: Mapping[tuple[str, str], str] = field(default_factory=dict)
     caption: str = ""
     topics: tuple[str, ...] = ()
-
-    def with_links(self, links: Mapping[tuple[str, str], str]) -> Drawing:
-        """The same network with other results for its connections."""
-        return replace(self, links=links)
 
 
 class Picture(NamedTuple):

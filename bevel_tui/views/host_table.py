@@ -26,9 +26,11 @@ _LINKS = {
     "dns-resolves": "DNS",
     "tcp-connect": "TCP",
     "tls-handshake": "TLS",
-    "protocol": "Answer",
     "route-object": "Route",
     "route-backend": "Pods",
+    "protocol": "Answer",
+    "ledger-peers": "Peers",
+    "ledger-grows": "Blocks",
 }
 
 
@@ -109,8 +111,9 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas, *, folds: bool = False) 
     name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
     answer_width = max(1, min(room - name_width, _MOST_ANSWER))
     stage_titles = "".join(f"{title:<{_STAGE}}" for title in STAGES)
-    titles = f"{'':<{_SIGN}}{'Name':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{'Time':>{_TIME}}"
-    table = [TableLine(canvas.fit((titles, "dim")))]
+    time_title = "Time" if any(row.seconds for row in rows) else ""
+    titles = f"{'':<{_SIGN}}{'Name':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{time_title:>{_TIME}}"
+    table = [TableLine(canvas.fit((titles.rstrip(), "dim")))]
     for cluster, group in groupby(labelled, lambda pair: pair[1].cluster):
         addresses = dict.fromkeys(address for row in rows if row.cluster == cluster for address in row.addresses)
         domain = f"  *.{domains[cluster]}" if domains[cluster] else ""
@@ -207,11 +210,12 @@ def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
     if problem is not None:
         lines += [*draw_problem(replace(from_check(problem), places=()), canvas), ()]
-    for check in row.checks if origin == HERE and row.host else ():
-        label = _LINKS.get(check.id, "Ledger" if check.category == "ledger" else "")
-        if label and check is not problem:
+    for check_id, label in _LINKS.items() if origin == HERE and row.host else ():
+        for check in (check for check in row.checks if check.id == check_id and check is not problem):
             sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
-            summary = "not checked" if check.status == "skipped" else check.summary.replace(row.host, "the name")
+            summary = "not checked" if check.status == "skipped" else check.summary
+            if check_id == "dns-resolves" and check.status == "ok" and row.addresses:
+                summary = f"resolves to {' '.join(row.addresses)}"
             lines += wrap(canvas, sign, (f"{label:<8}", "dim"), summary, hang=10)
     return lines
 

@@ -6,6 +6,7 @@ Screens, terminals and reports all start from `list_paragraphs`, so a problem re
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
 _EFFECTS = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
 #: the most places that are named; the others are counted
 _NAMED_PLACES = 6
+#: first words of a summary that are no name, so that they can begin with a capital letter
+_PLAIN_START = re.compile(r"(the|an?|no|neither|pods|port|some|all) ")
 
 
 class Paragraph(NamedTuple):
@@ -63,7 +66,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 def from_check(check: CheckResult) -> Problem:
     """The problem of a check that has failed or warns."""
     return Problem(
-        check.summary,
+        check.summary[0].upper() + check.summary[1:] if _PLAIN_START.match(check.summary) else check.summary,
         check.remedy or "",
         code=check.code or "",
         severity="error" if check.status == "failed" else "warning",

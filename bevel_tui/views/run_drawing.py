@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import PLANNED, ClusterBox, Drawing, Node, OrganizationBox, Phase, find_worst, name_role
 from bevel_tui.views.run_parts import BAD, DONE, ClusterView, StepView
@@ -17,6 +19,19 @@ def describe_run(view: RunView, *, with_topics: bool = True) -> Drawing:
     titles = order_titles(view, topics) if with_topics else ()
     clusters = [_describe_cluster(view, cluster, topics, titles) for cluster in view.clusters.values() if cluster.name]
     return Drawing(tuple(clusters), find_links(view.checks), topics=titles)
+
+
+def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawing:
+    """The network of a run with the results of `checks`. Nodes appear only in clusters without a failed check."""
+    failed = {check.cluster for check in checks if check.status == "failed" and check.id != "ledger-works"}
+    clusters = []
+    for box in describe_run(view, with_topics=False).clusters:
+        if box.name in failed:
+            organizations = tuple(OrganizationBox(organization.name) for organization in box.organizations)
+            clusters.append(replace(box, state="failed", organizations=organizations))
+        else:
+            clusters.append(box)
+    return Drawing(tuple(clusters), find_links(checks))
 
 
 def _describe_cluster(

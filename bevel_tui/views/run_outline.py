@@ -136,9 +136,11 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     steps = steps[: max(0, canvas.height - 1)]
     if not steps:
         return []
-    part_width = max(10, *(len(topics[step.id].title) for step in steps))
+    part_width = max(10, *(len(topics[step.id].title) for step in steps)) + 2 if canvas.width >= 100 else 0
     name_width = max(20, min(canvas.width * 3 // 8, max(len(name_place(step)) for step in steps)))
-    lines = [canvas.fit((f"  {'Part':<{part_width}}  {'Step':<{name_width}}  {'Time':>5}  State", "dim"))]
+    lines = [
+        canvas.fit((f"  {'Part'.ljust(part_width)[:part_width]}{'Step':<{name_width}}  {'Time':>5}  State", "dim"))
+    ]
     for step in steps:
         state = "warning" if step.state == "running" and step.findings else step.state
         emphasis = "dim" if step.state in DONE else ""
@@ -147,7 +149,8 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
         lines.append(
             canvas.fit(
                 (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-                (f"{topics[step.id].title:<{part_width}}  {canvas.column(name_place(step), name_width)}", emphasis),
+                (topics[step.id].title.ljust(part_width)[:part_width], emphasis),
+                (canvas.column(name_place(step), name_width), emphasis),
                 (f"  {clock(step.elapsed(now)):>5}  ", "dim"),
                 (_describe_wait(step) or detail, "") if state == "running" else (detail, emphasis or style(state)),
             )

@@ -13,8 +13,8 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsWaiting
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import list_check_problems, state_answer
+from bevel_tui.views.host_rows import HERE, list_rows_by_origin
+from bevel_tui.views.host_table import draw_table, list_check_problems, state_answer
 from bevel_tui.views.problems import draw_problem, from_finding
 from bevel_tui.views.run_parts import ClusterView, StepView, refused
 from bevel_tui.views.run_problems import draw_records, list_run_problems, list_step_problems
@@ -65,6 +65,17 @@ def draw_result(view: RunView, canvas: Canvas) -> list[Line]:
     if view.simulated and finished.exit_code == 0:
         lines += draw_fact(canvas, "Sandbox", "the clusters are simulated; no containers were started")
     return lines
+
+
+def draw_names(view: RunView, canvas: Canvas) -> list[Line]:
+    """After a successful run: the reachability table from this machine, if it fits the canvas."""
+    if view.finished is None or view.finished.exit_code != 0:
+        return []
+    rows = [row for row in list_rows_by_origin(view.checks).get(HERE, ()) if row.host]
+    for folds in (False, True) if rows else ():
+        if len(table := draw_table(rows, canvas, folds=folds)) < canvas.height:
+            return [(), *(entry.line for entry in table)]
+    return []
 
 
 def draw_fact(canvas: Canvas, label: str, text: str, state: str = "") -> list[Line]:
@@ -131,7 +142,8 @@ def about(
             (resource.state, style(state)),
             message_span,
         )
-    for title, more in (("Latest", history(step, canvas, zone)), ("Logs", logs(step, canvas, zone))):
+    latest = [] if step_problems else history(step, canvas, zone)  # its last entries repeat the cause
+    for title, more in (("Latest", latest), ("Logs", logs(step, canvas, zone))):
         room = canvas.height - len(lines) - 2
         if more and room > 0:
             lines += [(), ((title, "bold"),), *more[-min(room, 12) :]]

@@ -63,7 +63,7 @@ def draw_records(domains: Sequence[DnsWaiting], canvas: Canvas, *, simulated: Se
         for record in records:
             name, rest = (record.name + ".").ljust(width), f"  {record.ttl}  IN {record.type}  "
             lines += wrap(canvas, "    ", (name, "cyan"), (rest, "dim"), (record.value, "cyan"), hang=6)
-        for event in events:
-            for server, answer in event.servers.items():
-                lines += wrap(canvas, (f"  {server} answers: {answer}", "dim"), hang=4)
+        answers = dict.fromkeys(pair for event in events for pair in event.servers.items())
+        for server, answer in answers:
+            lines += wrap(canvas, (f"  Name server {server} answers: {answer}", "dim"), hang=4)
     return lines

@@ -33,7 +33,7 @@ def _visible(match: re.Match[str]) -> str:
 #: the word, sign, ASCII sign and style of each state
 _STATES: dict[str, tuple[str, str, str, str]] = {
     "planned": ("pending", "·", ".", "dim"),
-    "running": ("running", "●", "*", "cyan"),
+    "running": ("running", "◐", "*", "cyan"),
     "ok": ("ok", "✓", "+", "green"),
     "unchanged": ("unchanged", "=", "=", "green"),
     "failed": ("failed", "✗", "x", "bold red"),

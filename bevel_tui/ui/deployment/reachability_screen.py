@@ -14,13 +14,13 @@ from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import Command
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.checks import find_links, ledger, ordered
+from bevel_tui.views.checks import ledger, ordered
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.host_table import draw_answer
 from bevel_tui.views.problems import draw_problem, from_run
 from bevel_tui.views.reachability import draw_connection_help
-from bevel_tui.views.run_drawing import describe_run
+from bevel_tui.views.run_drawing import describe_reachability
 from bevel_tui.views.run_panels import ledger_line
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -122,9 +122,9 @@ class ReachScreen(_SessionScreen):
         lines += ledger_line(ledger(view.checks), canvas)
         if view.finished is not None and view.finished.error and not view.checks:
             lines += draw_problem(from_run(view.finished), canvas)
-        if self.has_class("-tall") and len(view.clusters) > 1:
-            drawing = describe_run(self.session.view, with_topics=False).with_links(find_links(view.checks))
-            lines += [(), *draw(drawing, Canvas(canvas.width, height // 7)).lines]
+        if self.has_class("-tall") and len(view.clusters) in (2, 3):
+            drawing = describe_reachability(self.session.view, view.checks)
+            lines += [(), *draw(drawing, Canvas(min(canvas.width, 105), max(5, height // 7))).lines]
         return lines
 
     # ------------------------------------------------------------ actions

@@ -85,10 +85,10 @@ class DeployScreen(BaseScreen):
         Binding("ctrl+q", "app.quit", "Quit", show=False, id="quit", priority=True),
         Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed steps"),
         Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the drawing and the list of all steps"),
-        Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
-        Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
         Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run. Keep or remove what it created"),
         Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, remedies or the example call"),
+        Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
+        Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
         Binding(
             "r", "reach", "Reachability", id="run.reach", tooltip="Show which names can be reached, and from where"
         ),
@@ -235,7 +235,8 @@ class DeployScreen(BaseScreen):
         is_sized_by_styles = is_alone or (self.has_class("-narrow") and self._shows_steps)
         room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
         needs.styles.height = None if is_sized_by_styles else min(len(lines) + 1, room)
-        needs.show(lines)
+        spare = self.app.size.height - len(lines) - 20  # the drawing, the answer and the keys take the rest
+        needs.show([*lines, *(run_panels.draw_names(view, Canvas(min(width, 80), spare)) if is_alone else ())])
         return len(lines)
 
     def _name_key(self, action: str) -> str:
