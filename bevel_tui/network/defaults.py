@@ -38,6 +38,9 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
             settings[name] = getattr(running.platform, name)
         else:
             settings[name] = new_value if defaults == CURRENT_DEFAULTS else getattr(network.platform, name)
+    for name in platform(network.platform.type).kept_settings:
+        if name not in network.platform.model_fields_set:
+            settings[name] = getattr((running or network).platform, name)
     resolved = network.model_copy(
         update={"defaults": defaults, "platform": network.platform.model_copy(update=settings)}
     )
@@ -56,6 +59,8 @@ def _choose_shipped_settings(network: Network, running: Network | None) -> Netwo
         for name, value in earlier
         if running is not None and getattr(network.platform, name) not in (value, getattr(running.platform, name))
     }
+    if running is not None:
+        kept |= {name: getattr(running.platform, name) for name in platform(network.platform.type).kept_settings}
     return network.model_copy(update={"platform": network.platform.model_copy(update=kept)}).with_earlier_settings(None)
 
 

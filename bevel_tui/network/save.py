@@ -47,6 +47,10 @@ def to_tree(network: Network) -> dict[str, Any]:
         # a new network would get other values for these if they were omitted
         stated = network.platform.model_fields_set & platform(network.platform.type).new_settings(network).keys()
         tree["platform"] |= network.platform.model_dump(mode="json", by_alias=True, include=stated)
+    if network.defaults is None:
+        # a running network would keep its own values for these if they were omitted
+        edited = network.platform.model_fields_set & set(platform(network.platform.type).kept_settings)
+        tree["platform"] |= network.platform.model_dump(mode="json", by_alias=True, include=edited, exclude_none=True)
     return tree
 
 

@@ -378,6 +378,9 @@ class ReleaseStep(Step):
     rerun: bool = False
     #: objects that become ready only after a later step, so this step does not wait for them
     later: tuple[ObjectRef, ...] = ()
+    #: seconds for which its Job may wait for the ledger, in addition to the step's timeout. The last line of the Job's
+    #: log then tells the user what it waits for
+    waits_up_to: float = 0
     #: its purpose, if the name does not say it
     about: str = ""
     #: objects of earlier releases in the same namespace that must be ready before this step ends

@@ -80,6 +80,10 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
         )
     upgraded = besu(platform={"version": "26.8.0"})
     yield "upgraded besu", list_releases(upgraded, Past.of(besu(platform={"version": "23.10.2"})).after(upgraded))
+    consortium = load("besu-consortium")
+    yield "founded with all validators", list_releases(consortium, Past.of(consortium))
+    forked = besu(platform={"evm_version": "osaka", "block_period": 2, "gas_limit": 100_000_000})
+    yield "changed rules", list_releases(forked, Past.of(besu(platform={"evm_version": "london"})).after(forked))
     founded, grown = (
         besu(defaults=2024, organizations=[{"name": "north", "cluster": "east", "besu": {"validators": count}}])
         for count in (4, 5)

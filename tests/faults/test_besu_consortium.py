@@ -67,6 +67,7 @@ def withhold_blocks(scene: Scene, cluster: str, survivors: str) -> None:
 async def test_a_consortium_is_founded_restored_and_dissolved(scene: Scene) -> None:
     await deploy(scene)
     assert list_validators(scene) == ALL_FOUR
+    assert all(node.key.address in node.genesis for node in scene.ledger.nodes())
     writes = scene.writes("east"), scene.writes("west")
     await deploy(scene)
     assert (scene.writes("east"), scene.writes("west")) == writes

@@ -27,6 +27,7 @@ from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.network.save import dump_record
 from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -158,7 +159,9 @@ def _recorded_state_for(past: Past | None, receivers: set[str]) -> dict[str, str
     grew = history is not None and history.grew(past)
     # how far this operator's deployment has come says nothing about the receivers' clusters
     shared = {key: text for key, text in to_data(past).items() if key not in (STAGE_KEY, COMPLETED_KEY)}
-    return shared if grew or not receivers <= founders else {}
+    shared["running.yaml"] = dump_record(past.deployed)  # a new member gets the running version, not the founding one
+    has_other_settings = past.deployed.platform.model_dump() != past.founding.platform.model_dump()
+    return shared if grew or has_other_settings or not receivers <= founders else {}
 
 
 def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:

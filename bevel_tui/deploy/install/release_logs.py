@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, select_error
 from bevel_tui.diagnosis.object_fields import containers
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import is_being_deleted
-from bevel_tui.records.events import LogLine
+from bevel_tui.records.events import LogLine, Notice
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -61,6 +61,8 @@ class ReleaseLogs:
     _reported: dict[str, tuple[str, ...]] = field(default_factory=dict)
     #: log lines that were reported as the cause of a problem, without their numbers
     _causes: set[str] = field(default_factory=set)
+    #: the last line of a Job that waits for the ledger
+    _progress: str = ""
     _followed_at: float = float("-inf")
 
     async def fetch(self, snapshot: ClusterSnapshot) -> bool:
@@ -119,9 +121,10 @@ class ReleaseLogs:
         return ended_containers
 
     async def _follow_running(self, snapshot: ClusterSnapshot) -> None:
-        """Report the output of running containers while a user watches this step."""
-        control, now = self.objects.ctx.control, asyncio.get_running_loop().time()
-        if control is None or control.watched != self.objects.step.id or now - self._followed_at < _LOOK_EVERY:
+        """Report the output of running containers while a user watches this step, and what a long Job waits for."""
+        step, control, now = self.objects.step, self.objects.ctx.control, asyncio.get_running_loop().time()
+        is_watched = control is not None and control.watched == step.id
+        if not (is_watched or step.waits_up_to) or now - self._followed_at < _LOOK_EVERY:
             return
         self._followed_at = now
         own_workloads = self.objects.own_workloads(hooks=True)
@@ -132,7 +135,14 @@ class ReleaseLogs:
             for name, entry in containers(pod):
                 if (entry.get("state") or {}).get("running"):
                     lines = await self._read(meta["namespace"], meta["name"], name)
-                    self._report(f"{meta['namespace']}/{meta['name']}/{name}", lines, "output")
+                    if is_watched:
+                        self._report(f"{meta['namespace']}/{meta['name']}/{name}", lines, "output")
+                    if step.waits_up_to and lines and lines[-1] != self._progress:
+                        self._progress = lines[-1]
+                        text = remove_escape_codes(lines[-1])
+                        self.objects.ctx.emit(
+                            Notice(step=step.id, cluster=step.cluster, text=text, code="job-progress")
+                        )
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
         """Whether a container that had ended runs again. A kubelet restarts it at once after its first failure."""

@@ -28,6 +28,7 @@ PLATFORM = Platform(
     list_notes=_list_notes,
     settings=Besu,
     new_settings=choose_new_settings,
+    kept_settings=("block_period", "empty_block_period", "gas_limit"),
     # checks and restarts wait for a block, so an idle chain still makes one every ten seconds
     proposed_settings={"block_period": 2, "empty_block_period": 10},
     settings_not_asked=("accounts",),
@@ -55,7 +56,8 @@ PLATFORM = Platform(
         "simulation": "bevel_tui.platforms.besu.simulated.programs",
         "connection": "bevel_tui.platforms.ethereum.connection",
         "planner": "bevel_tui.platforms.besu.planner",
-        "history": "bevel_tui.platforms.ethereum.history",
+        "history": "bevel_tui.platforms.besu.history",
+        "keys": "bevel_tui.platforms.besu.keys",
         "members": "bevel_tui.platforms.ethereum.members",
         "changes": "bevel_tui.platforms.besu.network_changes",
         "early_starts": "bevel_tui.platforms.ethereum.early_starts",

@@ -57,14 +57,21 @@ instruct_nodes() {
   for url in $URLS; do call "$url" <<<"$requests" >/dev/null; done
 }
 
+describe_progress() {
+  jq -r 'map(select(.isPending)) as $pending
+    | if $pending == [] then "The nodes are those of the preset." else
+        "Waiting for votes, one in each block: \(length - ($pending | length)) of \(length) nodes are settled. Still to "
+        + ($pending | map("\(if .isWanted then "add" else "remove" end) \(.name)") | join(", ")) + "." end' <<<"$1"
+}
+
 nodes=$(list_nodes) || exit 1
 stored=""
 while true; do
   marked=$(mark_pending "$(read_validators)")
-  pending=$(jq -r 'map(select(.isPending) | "\(if .isWanted then "add" else "remove" end) \(.name)") | join(", ")' <<<"$marked")
+  pending=$(jq -r '.[] | select(.isPending).name' <<<"$marked")
   if [ "$marked" != "$stored" ] && store_nodes "$marked"; then
     stored=$marked
-    echo "${pending:+Waiting until more than half of the validators have voted to }${pending:-The nodes are those of the preset}."
+    describe_progress "$marked"
   fi
   instruct_nodes "$marked"
   [ -z "$pending" ] && [ -n "$stored" ] && [ "$marked" = "$stored" ] && exit 0

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.platforms.besu.history import read_history
+from bevel_tui.platforms.besu.rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
@@ -14,16 +16,18 @@ from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.history import count_voting
-from bevel_tui.platforms.ethereum.members import VOTE_OUT_FIRST
+from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
-from bevel_tui.records.effects import GENESIS, Effect, format_value, make_effect
+from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
 
 
 def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     """The effects for all Ethereum ledgers, and those of Besu's own settings."""
     yield from change_rules.list_effects(past, wanted)
-    yield from _find_genesis_changes(read_settings(past.founding), read_settings(wanted))
+    yield from list_rule_effects(past, wanted)
+    yield from _find_other_accounts(read_settings(past.founding), read_settings(wanted))
+    yield from _find_stopped_leavers(past)
     yield from _find_allowlist_change(past, wanted)
     old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
@@ -45,22 +49,23 @@ def _find_allowlist_change(past: Past, wanted: Network) -> Iterator[Effect]:
         yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset lose their connections")
 
 
-def _find_genesis_changes(founding: Besu, wanted: Besu) -> Iterator[Effect]:
-    old_fields, new_fields = _describe_genesis(founding), _describe_genesis(wanted)
-    for field, old_text in old_fields.items():
-        if old_text != new_fields[field]:
-            reason = "the genesis contains this setting"
-            yield Effect(f"platform.{field}", old_text, new_fields[field], "found", GENESIS, reason)
+def _find_other_accounts(founding: Besu, wanted: Besu) -> Iterator[Effect]:
+    old_text, new_text = _describe_accounts(founding), _describe_accounts(wanted)
+    if old_text != new_text:
+        yield Effect("platform.accounts", old_text, new_text, "found", GENESIS, "the genesis contains this setting")
 
 
-def _describe_genesis(besu: Besu) -> dict[str, str]:
-    accounts = sorted(f"{account.address.lower()} with {account.ether} ether" for account in besu.accounts)
-    return {
-        "evm_version": besu.evm_version,
-        "gas_limit": format_value(besu.gas_limit),
-        "empty_block_period": format_value(besu.empty_block_period),
-        "accounts": ", ".join(accounts) or "none",
-    }
+def _describe_accounts(besu: Besu) -> str:
+    return ", ".join(sorted(f"{one.address.lower()} with {one.ether} ether" for one in besu.accounts)) or "none"
+
+
+def _find_stopped_leavers(past: Past) -> Iterator[Effect]:
+    if names := ", ".join(read_history(past).stopped_leavers):
+        sentence = (
+            f"the ledger cannot vote out validators that do not run, and would count them as failed for good: {names}. "
+            "First deploy the former preset, which starts them, and then this one"
+        )
+        yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
 
 
 def _find_version_obstacle(past: Past, wanted: Network) -> str | None:

@@ -1,7 +1,7 @@
 """Steps that make the validators and peers of a Besu ledger those of the preset, in whichever cluster they run.
 
-The genesis has only the founder's first validators. Every other node creates its keys in its own namespace, and two
-Jobs in each organization do the rest:
+The genesis has the founder's first validators, and those that `founding` adds. Every other node creates its keys in its
+own namespace, and two Jobs in each organization do the rest:
 
 1. ``announce-validators`` waits until the organization's validators have the ledger, and writes their addresses and enodes
    into a ConfigMap. Handoffs copy it to the other organizations.
@@ -28,6 +28,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, namespace_of
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
+from bevel_tui.platforms.ethereum.consensus_limits import idle_period
 from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.validator_votes import METHODS
@@ -79,10 +80,10 @@ class _Round:
             # only the last one waits for the votes, so that tools can install them one after the other
             first, *others = admissions
             last = replace(first, needs=(*first.needs, *(step.id for step in others)))
-            return [*steps, *map(_without_wait, others), last]
+            return [*steps, *map(without_wait, others), last]
         # Other operators vote when they deploy. But a validator must not be uninstalled before it is voted out.
         return steps + [
-            admission if self._list_former(organization) else _without_wait(admission)
+            admission if self._list_former(organization) else without_wait(admission)
             for organization, admission in zip(organizations, admissions, strict=True)
         ]
 
@@ -110,11 +111,6 @@ class _Round:
         name = full_name(node.chart, node.name)
         return f"{name}-0.{name}.{namespace_of(self.network, organization)}.svc.cluster.local"
 
-    def _join_urls(self, organization: Organization, nodes: Sequence[NamedRelease]) -> str:
-        namespace = namespace_of(self.network, organization)
-        port = ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT
-        return " ".join(f"http://{full_name(node.chart, node.name)}.{namespace}:{port}" for node in nodes)
-
     def _identify(self, organization: Organization, release: str) -> str:
         return release_id(organization.cluster, namespace_of(self.network, organization), release)
 
@@ -139,12 +135,12 @@ class _Round:
             "ANNOUNCEMENT": f"besu-own-{self.subject}",
             "NODES": json.dumps(nodes),
             "SET_NAME": self._name_set(organization),
-            "SYNCED_URLS": self._join_urls(organization, wanted) if self.subject == "validators" else "",
+            "SYNCED_URLS": join_urls(self.network, organization, wanted) if self.subject == "validators" else "",
         }
         about = f"publish the addresses of the {self.subject} of {organization.name}"
         step = self._plan_job(organization, "announce", {"environment": environment}, environment["ANNOUNCEMENT"])
         announcement = replace(step.produces[0], awaited=(environment["SET_NAME"],))
-        return _finish(replace(step, about=about, produces=(announcement,)))
+        return finish_job(replace(step, about=about, produces=(announcement,)))
 
     def _plan_handoff(self, source: Organization, target: Organization) -> HandoffStep:
         namespace = namespace_of(self.network, source)
@@ -175,7 +171,9 @@ class _Round:
         environment = {
             "SOURCES": json.dumps([{"variable": name, "hosts": self._map_hosts(source)} for name, source in variables]),
             "KNOWN": f"besu-known-{self.subject}",
-            "URLS": self._join_urls(organization, [*self._list_nodes(organization), *self._list_former(organization)]),
+            "URLS": join_urls(
+                self.network, organization, [*self._list_nodes(organization), *self._list_former(organization)]
+            ),
             "LIST_METHOD": _LIST_METHODS[consensus],
             "VOTE_METHOD": METHODS["besu", consensus] if self.subject == "validators" else "",
         }
@@ -185,7 +183,7 @@ class _Round:
         # Besu resolves the name of a peer once
         names = tuple(host for source in others for host in self._map_hosts(source).values())
         is_exposed = self.network.gateway.type != "none"
-        return _finish(
+        return finish_job(
             replace(
                 step,
                 needs=(*step.needs, *own_announcement, *(handoff.id for handoff in handoffs)),
@@ -193,39 +191,66 @@ class _Round:
                 if is_exposed and names
                 else (),
                 files=tuple(str(handoff.target_file) for handoff in handoffs),
+                waits_up_to=self._estimate_votes() if self.subject == "validators" else 0,
                 about="connect to the nodes of the preset" if self.subject == "nodes" else "vote on the validators",
             )
         )
+
+    def _estimate_votes(self) -> float:
+        """Seconds for the most votes that a run can need. A block has one vote, and a change needs one of each proposer."""
+        validators = sum(self.most_validators.values())
+        return validators * validators / 2 * idle_period(read_settings(self.network))
 
     def _map_hosts(self, organization: Organization) -> dict[str, str]:
         return {node.name: self._name_host(organization, node) for node in self._list_wanted(organization)}
 
     def _plan_job(self, organization: Organization, action: str, values: dict[str, Any], product: str) -> ReleaseStep:
-        network, release = self.network, f"{action}-{self.subject}"
-        namespace = namespace_of(network, organization)
-        placement = shared_chart_values.placement_values(network)
-        global_values = {"serviceAccountName": self.account, **({"placement": placement} if placement else {})}
-        return ReleaseStep(
-            id=self._identify(organization, release),
-            cluster=organization.cluster,
-            namespace=namespace,
-            organization=organization.name,
-            managed=organization.managed,
-            needs=self._list_needs(organization),
-            release=release,
-            chart=CHART,
-            chart_version=membership_chart.VERSION,
-            origin="own",
-            values=shared_chart_values.with_images(network, {"global": global_values, "action": action, **values}),
-            produces=(Produced(ObjectRef("v1", "ConfigMap", product, namespace), (NODES_KEY,)),),
-            rerun=True,
-        )
+        release, needs = f"{action}-{self.subject}", self._list_needs(organization)
+        step = plan_job(self.network, organization, release, values, self.account, needs)
+        return replace(step, produces=(Produced(ObjectRef("v1", "ConfigMap", product, step.namespace), (NODES_KEY,)),))
 
 
-def _finish(step: ReleaseStep) -> ReleaseStep:
+def join_urls(network: Network, organization: Organization, nodes: Sequence[NamedRelease]) -> str:
+    """The addresses at which a Job of the organization can call all methods of these nodes."""
+    namespace = namespace_of(network, organization)
+    port = ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT
+    return " ".join(f"http://{full_name(node.chart, node.name)}.{namespace}:{port}" for node in nodes)
+
+
+def plan_job(
+    network: Network,
+    organization: Organization,
+    release: str,
+    values: Mapping[str, Any],
+    account: str,
+    needs: tuple[str, ...],
+) -> ReleaseStep:
+    """A release of `membership_chart`, whose name begins with its action. Pass the result to `finish_job`."""
+    namespace = namespace_of(network, organization)
+    placement = shared_chart_values.placement_values(network)
+    global_values = {"serviceAccountName": account, **({"placement": placement} if placement else {})}
+    action = release.partition("-")[0]
+    return ReleaseStep(
+        id=release_id(organization.cluster, namespace, release),
+        cluster=organization.cluster,
+        namespace=namespace,
+        organization=organization.name,
+        managed=organization.managed,
+        needs=needs,
+        release=release,
+        chart=CHART,
+        chart_version=membership_chart.VERSION,
+        origin="own",
+        values=shared_chart_values.with_images(network, {"global": global_values, "action": action, **values}),
+        rerun=True,
+    )
+
+
+def finish_job(step: ReleaseStep) -> ReleaseStep:
+    """The step with its expected objects."""
     return release_steps.finish_step(step, membership_chart.manifests(step), membership_chart.behaviours[CHART])
 
 
-def _without_wait(step: ReleaseStep) -> ReleaseStep:
-    """The step ends when its Job has stored the peers. The Job goes on until the votes are counted."""
-    return replace(step, later=tuple(expected.ref for expected in step.expects))
+def without_wait(step: ReleaseStep) -> ReleaseStep:
+    """The step ends when its Job has written its products. The Job goes on until its work is done."""
+    return replace(step, waits_up_to=0, later=tuple(expected.ref for expected in step.expects))

@@ -1,6 +1,6 @@
-"""A chart of bevel-tui with one Job, which announces an organization's nodes or admits those of the network.
+"""A chart of bevel-tui with one Job, which announces an organization's nodes, admits those of the network, or confirms new rules.
 
-`membership` explains the design. The values are the Job's environment, so the Job runs again when they change.
+`membership` and `chain_rules` explain the design. The values are the Job's environment, so the Job runs again when they change.
 """
 
 from __future__ import annotations
@@ -20,12 +20,14 @@ CHART, VERSION = "besu-membership", "1.0.0"
 NODES_KEY = "nodes.json"
 #: the variable with the organization's own announcement
 OWN_VARIABLE = "ANNOUNCED_OWN"
+_SCRIPTS = {"announce": "announce_nodes.sh", "admit": "admit_nodes.sh", "confirm": "confirm_rules.sh"}
 
 behaviours: Mapping[str, ChartBehaviour] = {
     CHART: describe_pods(
         VERSION,
         job_container(r"announce-(?:validators|nodes)", r"announce", 0.5, "besu-announce"),
         job_container(r"admit-(?:validators|nodes)", r"admit", 1.0, "besu-admit"),
+        job_container(r"confirm-rules", r"confirm", 1.0, "besu-confirm"),
     )
 }
 
@@ -48,7 +50,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         environment.append({"name": OWN_VARIABLE, "valueFrom": source})
     container = {
         **manifest_builders.container(action, TOOLS_IMAGE, env=environment),
-        "command": ["bash", "-c", read_script(__file__, f"{action}_nodes.sh")],
+        "command": ["bash", "-c", read_script(__file__, _SCRIPTS[action])],
     }
     labels = manifest_builders.labels(
         chart.release, chart.namespace, name=CHART, component=f"{action}-job", part_of=chart.release

@@ -5,6 +5,8 @@ from __future__ import annotations
 from functools import partial
 
 from bevel_tui.platforms.besu import planner
+from bevel_tui.platforms.besu.founding import add_founding_validators
+from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
@@ -19,7 +21,8 @@ def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
     plan_steps = partial(planner.steps, past=past)
     validators = ValidatorPlanner(plan_steps=plan_steps, locate_address=_locate_address)
     if list_voters(past, network):
-        return plan_with_first_genesis(validators, network, past, ports)
+        planned = plan_with_first_genesis(validators, network, past, ports)
+        return add_founding_validators(network, planned) if read_history(past).founds_together else planned
     return plan_with_votes(validators, network, past, ports)
 
 

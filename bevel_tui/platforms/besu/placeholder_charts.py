@@ -9,15 +9,18 @@ from __future__ import annotations
 import hashlib
 import json
 
-from bevel_tui.platforms.besu import allowlist, corrections, versions
+from bevel_tui.platforms.besu import allowlist, chain_rules, corrections, versions
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
+from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
 from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.ethereum.patch_names import (
+    CHAIN_RULES,
     DIRECT_PEERS,
     DROP_WS_MAPPING,
+    GAS_TARGET,
     PATIENT_LIVENESS,
     PEERS_VARIABLE,
     SETTINGS_CHECKSUM,
@@ -63,7 +66,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _make_genesis(chart: Chart) -> list[MutableObject]:
-    return ethereum.genesis(
+    objects = ethereum.genesis(
         chart,
         BESU,
         script=_genesis_script(chart),
@@ -75,6 +78,13 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
         removed=("besu-genesis", "besu-peers"),
         volumes=[manifest_builders.empty("generated-config")],
     )
+    job = next(one for one in objects if one["metadata"]["name"] == "besu-genesis-init")
+    job["spec"]["template"]["spec"]["containers"][0]["env"][:0] = [
+        {"name": ADDRESS_VARIABLE + file.rpartition("/")[2].replace("-", "_"), "value": ChartFile(file)}
+        for file in sorted(chart.step.files)
+        if file.startswith(ADDRESS_FOLDER)
+    ]
+    return objects
 
 
 def _genesis_script(chart: Chart) -> list[str]:
@@ -195,10 +205,15 @@ def _cleanup_script(chart: Chart, name: str) -> list[str]:
 
 def _start_script(chart: Chart, name: str) -> list[str]:
     command = "exec /opt/besu/bin/besu --config-file=/etc/besu/config.toml"
-    peers = [f"export {PEERS_VARIABLE}=/tmp/static-nodes.json"] if DIRECT_PEERS in chart.step.patches else []
+    lines = [f"export {PEERS_VARIABLE}=/tmp/static-nodes.json"] if DIRECT_PEERS in chart.step.patches else []
+    if CHAIN_RULES in chart.step.patches:
+        former, latest, withdraw_at = (chart.text(f"chainRules.{name}") for name in ("former", "latest", "withdrawAt"))
+        lines.append(chain_rules.format_call(former, latest, withdraw_at, "/data/besu"))
+    if GAS_TARGET in chart.step.patches:
+        lines.append(f"export BESU_TARGET_GAS_LIMIT={chart.text('gasTarget')}")
     if versions.CURRENT_OPTIONS in chart.step.patches:
-        return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", *peers, command]
-    return [*peers, f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]
+        return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", *lines, command]
+    return [*lines, f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]
 
 
 def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
@@ -208,6 +223,8 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
     if chart.on("node.usesBootnodes"):
         reference = {"name": "besu-bootnodes", "key": "bootnodes-string"}
         environment.append({"name": "BESU_BOOTNODES", "valueFrom": {"configMapKeyRef": reference}})
+    has_changes = CHAIN_RULES in chart.step.patches
+    confirmation = {"name": "chain-rules", "secret": {"secretName": chart.text("chainRules.secret"), "optional": True}}
     besu = manifest_builders.container(
         f"{release}-besu",
         image,
@@ -216,6 +233,7 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
         mounts={
             "besu-keys": "/keys",
             **({"tessera-keys": "/tessera"} if privacy else {}),
+            **({"chain-rules": chain_rules.CONFIRMATION_FOLDER} if has_changes else {}),
             "genesis": "/etc/genesis",
             "static-nodes": "/config/static",
             "besu-config": "/etc/besu",
@@ -233,6 +251,7 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
         name,
         besu,
         [
+            *([confirmation] if has_changes else []),
             manifest_builders.from_config_map("genesis", "besu-genesis", "genesis.json"),
             manifest_builders.from_config_map("static-nodes", "besu-peers", "static-nodes.json"),
             manifest_builders.from_config_map("besu-config", f"{name}-besu-config"),

@@ -7,20 +7,23 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
-from bevel_tui.platforms.besu import containers, placeholder_charts, versions
+from bevel_tui.platforms.besu import containers, keys, placeholder_charts, versions
+from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, build_node_values
 from bevel_tui.platforms.besu.corrections import correct_node
 from bevel_tui.platforms.besu.genesis import build_additions
+from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.patches import table
 from bevel_tui.platforms.besu.placeholder_charts import BEHAVIOURS, VERSION
+from bevel_tui.platforms.besu.rule_steps import add_confirmations
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
-from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
 from bevel_tui.platforms.ethereum.history import list_voters
 from bevel_tui.platforms.ethereum.names import has_tessera
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING, PEER_RETRY
@@ -41,10 +44,6 @@ TX_POOL_BYTES = 12_500_000
 #: Up to a limit of 1, the JVM counts one processor, so it creates the same threads and needs the same memory.
 NODE_CPUS = 1
 
-#: the keys that both the genesis Job and the hook write; the genesis Job misspells another one as accountAdddress
-NODE_KEYS = ("nodekey", "nodekey.pub", "enode", "accountPrivate.key", "accountPassword", "accountKeystore")
-PRIVATE_NODE_KEYS = ("nodekey", "accountPrivate.key", "accountPassword", "accountKeystore")
-
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
@@ -55,8 +54,9 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def steps(network: Network, ports: Ports | None = None, past: Past | None = None) -> tuple[Step, ...]:
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
-    planned = _Planner.plan(network, ports, None if past is None else past.founding)
-    return (*planned, *plan_membership(network, list_voters(past, network), _name_account(network)))
+    account = _name_account(network)
+    planned = (*_Planner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))
+    return tuple(add_confirmations(network, planned, read_history(past).changes, account))
 
 
 def _name_account(network: Network) -> str:
@@ -81,6 +81,12 @@ class _Planner(EthereumPlanner):
     def besu(self) -> Besu:
         return cast("Besu", self.network.platform)
 
+    @property
+    def in_genesis(self) -> Besu:
+        """The settings with the rules that the chain began with."""
+        founded = versions.read_settings(self.founding)
+        return self.besu.model_copy(update={name: getattr(founded, name) for name in (*TIMED_SETTINGS, "gas_limit")})
+
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
         return manifests(step)
 
@@ -102,7 +108,9 @@ class _Planner(EthereumPlanner):
             **super().list_traits(organization, release),
             **dict.fromkeys(for_version, True),
             table.ALLOWLIST: bool(self.besu.node_allowlist),
-            table.ADDITIONS: bool(build_additions(self.besu)),
+            table.ADDITIONS: bool(build_additions(self.in_genesis)),
+            table.CHANGED_RULES: bool(read_history(self.past).changes),
+            table.CHANGED_GAS_LIMIT: read_history(self.past).has_gas_target,
             table.CURRENT_DEFAULTS: self.network.has_current_defaults,
         }
 
@@ -114,7 +122,7 @@ class _Planner(EthereumPlanner):
         return correct_node(self.network, step, role, has_tessera=has_tessera(self.network, release))
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
-        additions = build_additions(self.besu)
+        additions = build_additions(self.in_genesis)
         if additions and "rawGenesisConfig" in step.values:
             values = {**step.values, "rawGenesisConfig": {**step.values["rawGenesisConfig"], "additions": additions}}
             step = replace(step, values=values)
@@ -137,7 +145,7 @@ class _Planner(EthereumPlanner):
                 "chainId": self.besu.chain_id,
                 "algorithm": {
                     "consensus": self.besu.consensus,
-                    "blockperiodseconds": self.besu.block_period,
+                    "blockperiodseconds": self.in_genesis.block_period,
                 },
             }
         }
@@ -149,7 +157,9 @@ class _Planner(EthereumPlanner):
             ("besu-peers", ("static-nodes.json",)),
             ("besu-bootnodes", ("bootnodes-json",)),
         )
-        products = [Produced(ObjectRef("v1", "ConfigMap", name, namespace), keys, keep=True) for name, keys in maps]
+        products = [
+            Produced(ObjectRef("v1", "ConfigMap", name, namespace), entries, keep=True) for name, entries in maps
+        ]
         for index in range(1, validators + 1):
             name = f"besu-node-validator-{index}"
             address = ObjectRef("v1", "ConfigMap", f"{name}-address", namespace)
@@ -168,7 +178,11 @@ class _Planner(EthereumPlanner):
             apis = json.dumps([api for api in BESU_PUBLIC_APIS if not (is_removed and api in versions.PRIVACY_APIS)])
         # another spelling would restart a running node
         repository = "docker.io/hyperledger/besu" if self.network.has_current_defaults else "hyperledger/besu"
+        history = read_history(self.past)
         return {
+            **({"chainRules": build_node_values(self.in_genesis, history.changes)} if history.changes else {}),
+            # as text, because Helm gives a large number an exponent
+            **({"gasTarget": str(besu.gas_limit or HIGHEST_GAS_LIMIT)} if history.has_gas_target else {}),
             "image": {"besu": {"repository": repository, "tag": besu.version}},
             "node": {
                 "removeKeysOnDelete": False,
@@ -199,4 +213,4 @@ def _drop_cpu_limit(values: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _produced_keys(name: str, namespace: str) -> Produced:
-    return Produced(ObjectRef("v1", "Secret", f"{name}-keys", namespace), NODE_KEYS, PRIVATE_NODE_KEYS, keep=True)
+    return Produced(ObjectRef("v1", "Secret", f"{name}-keys", namespace), keys.NAMES, keys.PRIVATE_NAMES, keep=True)

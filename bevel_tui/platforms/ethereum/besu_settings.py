@@ -12,6 +12,8 @@ from bevel_tui.records.network import Network, PlatformSettings
 EvmVersion = Literal["london", "shanghai", "cancun", "prague", "osaka"]
 #: the oldest first
 FORKS: tuple[str, ...] = get_args(EvmVersion)
+#: the gas limit of a genesis whose preset states none [besu-genesis/values.yaml]
+HIGHEST_GAS_LIMIT = 0x1FFFFFFFFFFFFF
 
 
 class FundedAccount(Model):
@@ -38,19 +40,22 @@ class Besu(PlatformSettings):
     chain_id: Annotated[int, Field(ge=1, le=4503599627370476)] = Field(
         1337, description="Chain ID, used by wallets and in signed transactions."
     )
-    block_period: Annotated[int, Field(ge=1, le=3600)] = Field(10, description="Time between blocks, in seconds.")
+    block_period: Annotated[int, Field(ge=1, le=3600)] = Field(
+        10, description="Time between blocks, in seconds. If omitted, a running network keeps its value."
+    )
     empty_block_period: Annotated[int, Field(ge=1, le=3600)] | None = Field(
         None,
         description="Time between blocks without transactions, in seconds. Only QBFT from Besu 26.5.0 waits for it. "
-        "Default: `block_period`.",
+        "Default: `block_period`. If omitted, a running network keeps its value.",
     )
     evm_version: EvmVersion = Field(
         "london",
-        description="The newest fork in the genesis; compile contracts for it or for an earlier one. If omitted, a running network "
+        description="The newest fork of the chain; compile contracts for it or for an earlier one. If omitted, a running network "
         "keeps its fork, and a new one gets the newest that its version has.",
     )
-    gas_limit: Annotated[int, Field(ge=1_000_000, le=0x1FFFFFFFFFFFFF)] | None = Field(
-        None, description="The most gas in one block. Default: practically no limit."
+    gas_limit: Annotated[int, Field(ge=1_000_000, le=HIGHEST_GAS_LIMIT)] | None = Field(
+        None,
+        description="The most gas in one block. Default: practically no limit. If omitted, a running network keeps its value.",
     )
     accounts: Annotated[tuple[FundedAccount, ...], Field(max_length=500)] = Field(
         (), description="Accounts that the genesis funds. Gas is free, so only accounts that transfer ether need it."

@@ -16,6 +16,7 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of
 from bevel_tui.platforms.common.passwords import plan_passwords
+from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
@@ -71,11 +72,11 @@ class FounderFile:
 
 @dataclass(frozen=True)
 class EthereumPlanner(ABC):
-    """Plans one network. `ports`: p2p port by (cluster, namespace, release). `founding` created the ledger."""
+    """Plans one network. `ports`: p2p port by (cluster, namespace, release). `past` is None for a new network."""
 
     network: Network
     ports: Ports
-    founding: Network
+    past: Past | None
 
     #: the platform's name, which is the prefix of its charts' names
     name: ClassVar[str]
@@ -87,11 +88,11 @@ class EthereumPlanner(ABC):
     behaviours: ClassVar[Mapping[str, ChartBehaviour]]
 
     @classmethod
-    def plan(cls, network: Network, ports: Ports | None, founding: Network | None = None) -> tuple[Step, ...]:
+    def plan(cls, network: Network, ports: Ports | None, past: Past | None = None) -> tuple[Step, ...]:
         """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
         if network.platform.type != cls.name:
             raise TypeError(f"not a network of {cls.name}: {network.platform.type}")
-        planner = cls(network, p2p_ports(network) if ports is None else ports, founding or network)
+        planner = cls(network, p2p_ports(network) if ports is None else ports, past)
         return tuple(step for organization in network.organizations for step in planner.organization(organization))
 
     # ------------------------------------------------------------ differences between the platforms
@@ -165,6 +166,11 @@ class EthereumPlanner(ABC):
         if not isinstance(self.network.platform, Besu | Quorum):
             raise TypeError(self.network.platform.type)
         return self.network.platform
+
+    @property
+    def founding(self) -> Network:
+        """The network that created the ledger."""
+        return self.network if self.past is None else self.past.founding
 
     @property
     def exposed(self) -> bool:

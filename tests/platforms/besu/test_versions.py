@@ -82,9 +82,7 @@ def test_the_genesis_gets_forks_gas_limit_and_accounts() -> None:
     assert "additions" not in find_release(besu(defaults=2024), "genesis").values["rawGenesisConfig"]
 
 
-@pytest.mark.parametrize(
-    ("field", "value"), [("evm_version", "prague"), ("gas_limit", 30_000_000), ("accounts", [{"address": ADDRESS}])]
-)
+@pytest.mark.parametrize(("field", "value"), [("evm_version", "prague"), ("accounts", [{"address": ADDRESS}])])
 def test_another_genesis_setting_needs_a_new_ledger(field: str, value: Any) -> None:
     (found,) = list_effects(Past.of(besu()), besu(platform={field: value}))
     assert (found.path, found.kind) == (f"platform.{field}", "found")

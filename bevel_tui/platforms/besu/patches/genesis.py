@@ -6,8 +6,9 @@ from pathlib import Path
 
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.containers import OWN_KEY_TOOL
+from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
 from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
-from bevel_tui.platforms.ethereum.patch_names import KEYS_ONCE
+from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS, KEYS_ONCE
 from bevel_tui.records.chart_files import (
     Tree,
     read_metadata,
@@ -52,3 +53,27 @@ def use_own_key_tool(tree: Tree) -> Tree:
     function = "".join(f"{' ' * 14}{line}\n" for line in lines)
     tree = replace_in(tree, path, r"^ {12}- \|\n", rf"\g<0>{function}", what="the start of a script")
     return _with_script(tree, "create_keys.js")
+
+
+@define_patch(ALL_VALIDATORS, "besu-genesis", after=(OWN_KEY_TOOL,))
+def add_other_validators(tree: Tree) -> Tree:
+    """Add the addresses in the chart's folder `ADDRESS_FOLDER` to the validators of the genesis.
+
+    [besu-genesis/templates/genesis-job-init.yaml]
+    """
+    variables = (
+        rf'\1{{{{- range $path, $content := .Files.Glob "{ADDRESS_FOLDER}/*" }}}}\n'
+        rf'\1- name: {ADDRESS_VARIABLE}{{{{ base $path | replace "-" "_" }}}}\n'
+        r"\1  value: {{ toString $content | quote }}\n\1{{- end }}\n\g<0>"
+    )
+    tree = replace_in(
+        tree, "templates/genesis-job-init.yaml", r"^( +)- name: VAULT_ADDR$", variables, what="VAULT_ADDR"
+    )
+    others = (
+        f'Object.entries(process.env).filter(([name]) => name.startsWith("{ADDRESS_VARIABLE}"))'
+        '.map(([, address]) => Buffer.from(address, "hex"))'
+    )
+    own = r"validators\.map\(\(validator\) => validator\.address\)"
+    return replace_in(
+        tree, "files/create_keys.js", own, rf"\g<0>.concat({others})", what="the addresses of the validators"
+    )

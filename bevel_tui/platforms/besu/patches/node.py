@@ -8,13 +8,15 @@ from pathlib import Path
 from textwrap import indent
 
 from bevel_tui.platforms import besu
-from bevel_tui.platforms.besu import allowlist
+from bevel_tui.platforms.besu import allowlist, chain_rules
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.corrections import LIVENESS, STARTUP
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_ENCODING, NO_PRIVACY_APIS, PRIVACY_APIS
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import (
+    CHAIN_RULES,
     DIRECT_PEERS,
+    GAS_TARGET,
     JAVA_BASE64,
     KEYS_ONCE,
     PATIENT_LIVENESS,
@@ -220,3 +222,27 @@ def avoid_native_base64(tree: Tree) -> Tree:
     [besu-node/templates/node-statefulset.yaml]
     """
     return _replace_if_found(tree, _NODE, _START, r'\1export JAVA_OPTS="-XX:-UseBASE64Intrinsics $JAVA_OPTS"\n\g<0>')
+
+
+@define_patch(
+    CHAIN_RULES, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS, rpc_interfaces.RPC_PROXY, rpc_interfaces.TOKEN_PROXY)
+)
+def apply_chain_rules(tree: Tree) -> Tree:
+    """Start Besu with the changes of the chain's rules in the value ``chainRules``. [besu-node/templates/node-statefulset.yaml]"""
+    former, latest, withdraw_at, secret = (
+        f"{{{{ .Values.chainRules.{name} }}}}" for name in ("former", "latest", "withdrawAt", "secret")
+    )
+    call = chain_rules.format_call(former, latest, withdraw_at, "{{ .Values.node.besu.dataPath }}")
+    script = f"{read_script(besu.__file__, 'apply_chain_rules.sh')}{call}\n".replace("\\", "\\\\")
+    tree = replace_in(tree, _NODE, _START, indent(script, r"\g<1>") + r"\g<0>", what="the start of Besu")
+    mount = rf"\1- {{name: chain-rules, mountPath: {chain_rules.CONFIRMATION_FOLDER}, readOnly: true}}\n\g<0>"
+    tree = replace_in(tree, _NODE, r"^( +)- name: genesis\n +mountPath:", mount, what="the mount of the genesis")
+    volume = rf"\1- name: chain-rules\n\1  secret:\n\1    secretName: {secret}\n\1    optional: true\n\g<0>"
+    return replace_in(tree, _NODE, r"^( +)- name: genesis\n +configMap:", volume, what="the volume of the genesis")
+
+
+@define_patch(GAS_TARGET, "besu-node", after=(STOP_SIGNAL,))
+def set_gas_target(tree: Tree) -> Tree:
+    """Let the node's blocks move the gas limit towards the value ``gasTarget``. [besu-node/templates/node-statefulset.yaml]"""
+    line = r"\1export BESU_TARGET_GAS_LIMIT={{ .Values.gasTarget }}\n\g<0>"
+    return replace_in(tree, _NODE, _START, line, what="the start of Besu")

@@ -9,6 +9,7 @@ from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_A
 from bevel_tui.records.patches import Row
 
 ALLOWLIST, CURRENT_DEFAULTS, ADDITIONS = "allowlist", "current defaults", "additions to the genesis"
+CHANGED_RULES, CHANGED_GAS_LIMIT = "changed rules", "changed gas limit"
 _FOR_VERSIONS = (versions.CURRENT_OPTIONS, versions.NO_PRIVACY_APIS, versions.FOREST, versions.LEGACY_ENCODING)
 
 GENESIS_ROWS: tuple[Row, ...] = (
@@ -28,4 +29,6 @@ NODE_ROWS: tuple[Row, ...] = (
     (allowlist.PEER_FILTER, ALLOWLIST),
     (containers.OWN_KEY_TOOL, CURRENT_DEFAULTS),
     (containers.UNREADY_ADDRESSES, CURRENT_DEFAULTS),
+    (patch_names.CHAIN_RULES, CHANGED_RULES),
+    (patch_names.GAS_TARGET, CHANGED_GAS_LIMIT),
 )

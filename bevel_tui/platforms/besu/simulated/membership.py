@@ -102,7 +102,8 @@ async def admit(context: PodContext) -> None:
         if pending != stored and await _store_nodes(context, nodes, pending):
             stored = pending
             changes = ", ".join(f"{'add' if node['isWanted'] else 'remove'} {node['name']}" for node in pending)
-            waiting = f"Waiting until more than half of the validators have voted to {changes}."
+            count = f"{len(nodes) - len(pending)} of {len(nodes)}"
+            waiting = f"Waiting for votes, one in each block: {count} nodes are settled. Still to {changes}."
             await context.tell(waiting if pending else "The nodes are those of the preset.")
         for url in urls:
             for node in nodes:

@@ -9,7 +9,8 @@ import secrets
 import tomllib
 from typing import Any
 
-from bevel_tui.platforms.besu.simulated import membership, release_refusals
+from bevel_tui.platforms.besu.founding import ADDRESS_VARIABLE
+from bevel_tui.platforms.besu.simulated import confirmation, membership, release_refusals
 from bevel_tui.platforms.common.simulated import jobs
 from bevel_tui.platforms.common.simulated.jobs import vault_token
 from bevel_tui.platforms.ethereum.ledger import ledger_script
@@ -74,12 +75,13 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
     if consensus != "clique":
         bft["requesttimeoutseconds"] = parse_integer(read_option(context, "requestTimeout", "20"), 20)
     name = {"ibft": "ibft2"}.get(consensus, consensus)
+    other_validators = [address for name, address in context.env.items() if name.startswith(ADDRESS_VARIABLE)]
     balance = "90000000000000000000000"
     accounts = [*(new_key().address for _ in keys), *re.findall(r"--arg address (0x[0-9a-fA-F]{40})", context.args)]
     return {
         "nonce": "0x0",
         "timestamp": "0x58ee40ba",
-        "extraData": extra_data(name, [key.address for key in keys]),
+        "extraData": extra_data(name, [*(key.address for key in keys), *other_validators]),
         "gasLimit": read_option(context, "gasLimit", "0x1fffffffffffff"),
         "gasUsed": "0x0",
         "difficulty": read_option(context, "difficulty", "0x1"),
@@ -257,6 +259,7 @@ CONTAINERS = {
     "besu-node": start,
     "besu-announce": membership.announce,
     "besu-admit": membership.admit,
+    "besu-confirm": confirmation.confirm,
     "besu-genesis": genesis,
     "besu-node-keys": node_keys,
     "besu-node-cleanup": node_cleanup,

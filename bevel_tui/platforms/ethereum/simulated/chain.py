@@ -3,6 +3,7 @@
 A chain is identified by its genesis. It grows while at least two thirds of its validators are ready and connected
 (QBFT and IBFT; more than half for Clique), by one block in each period of simulated time. With GoQuorum's QBFT, this
 is the period of empty blocks. A node gets blocks only from its peers, and stores them in its volume.
+Nodes whose rules differ exchange no blocks.
 """
 
 from __future__ import annotations
@@ -24,6 +25,8 @@ from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
 from bevel_tui.platforms.ethereum.simulated import accounts, managers, transactions
 from bevel_tui.platforms.ethereum.simulated.programs import NodeKey, key_of, parse_integer, validators_of
+from bevel_tui.platforms.ethereum.simulated.rule_changes import RuleClock
+from bevel_tui.platforms.ethereum.simulated.votes import Tally
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InsideFaults
 from bevel_tui.sandbox.workloads.jobs import is_ready
@@ -110,10 +113,8 @@ class Ledger:
         self.world = world
         self._blocks: dict[str, Blocks] = {}
         self._volumes = NodeVolumes()
-        #: chain -> candidate -> voter -> whether the candidate should be a validator
-        self._votes: dict[str, dict[str, dict[str, bool]]] = {}
-        #: chain -> addresses that were voted in (True) or out (False) since the genesis
-        self._voted: dict[str, dict[str, bool]] = {}
+        self._tallies: dict[str, Tally] = {}
+        self.rule_clock = RuleClock()
         #: chain -> hash of a transaction -> the transaction, in the order of their arrival
         self._sent: dict[str, dict[str, SentTransaction]] = {}
         #: the nominal time of the last check, and public key -> connected nodes
@@ -124,6 +125,7 @@ class Ledger:
         self._added: dict[str, dict[str, None]] = {}
         world.ledgers[Ledger] = self
         world.rpc = partial(answer, self)
+        world.troubles.listeners.append(self._reconnect)
         world.server_started = self.resolve_static_peers
 
     def watch(self, site: Site) -> None:
@@ -134,9 +136,12 @@ class Ledger:
 
     def _follow_firewall(self, _change: str, _kind: str, config_map: MutableObject) -> None:
         if config_map["metadata"]["name"] == INSIDE:
-            self._links = (-1.0, {})
-            for genesis in {node.genesis for node in self.nodes()}:
-                self.update(genesis)
+            self._reconnect()
+
+    def _reconnect(self) -> None:
+        self._links = (-1.0, {})
+        for genesis in {node.genesis for node in self.nodes()}:
+            self.update(genesis)
 
     def _changed(self, _change: str, _kind: str, pod: MutableObject) -> None:
         self._links = (-1.0, {})
@@ -151,7 +156,7 @@ class Ledger:
         for site in self.world.sites.values():
             for pod in site.view.all("Pod"):
                 node = self.node(site, pod)
-                if node is not None and is_ready(pod):
+                if node is not None and is_ready(pod) and not self.world.troubles.is_hung(site.name, pod, 30303):
                     yield node
 
     def node(self, site: Site, pod: MutableObject) -> Node | None:
@@ -177,19 +182,37 @@ class Ledger:
 
     def update(self, genesis: str) -> Blocks:
         """The chain's blocks, after each node has got those of its peers."""
-        document, validators = _parse_genesis(genesis)[0], self.current(genesis)
-        chain = _identify_chain(genesis)
-        enough = quorum(len(validators), "clique" if "clique" in (document.get("config") or {}) else "qbft")
-        blocks = self._blocks.setdefault(chain, Blocks(self.period(document)))
-        groups = [
-            (
-                frozenset(self._identify_volume(chain, node) for node in group),
-                len({node.key.address for node in group} & validators) >= enough,
-            )
-            for group in self._group_connected_nodes(chain)
-        ]
-        blocks.update(groups, self.world.clock.now())
+        document, chain, tally = _parse_genesis(genesis)[0], _identify_chain(genesis), self._find_tally(genesis)
+        blocks, now = self._blocks.setdefault(chain, Blocks(self.period(document))), self.world.clock.now()
+        groups = list(self._group_connected_nodes(chain))
+        if blocks.front:
+            newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
+            tally.count_blocks(int(newest), {node.key.address for group in groups for node in group})
+        enough = quorum(len(tally.validators), "clique" if "clique" in (document.get("config") or {}) else "qbft")
+        volumes = []
+        for group in groups:
+            voting = [node for node in group if not self.world.troubles.is_stuck("vote", node.site.name, node.pod)]
+            has_quorum = len({node.key.address for node in voting} & tally.validators) >= enough
+            volumes.append((frozenset(self._identify_volume(chain, node) for node in group), has_quorum))
+            if has_quorum and (period := self.period(document, self.read_rules(group[0]))) != blocks.period:
+                blocks.update((), now)  # the blocks until now have the former period
+                blocks.period = period
+        blocks.update(volumes, now)
         return blocks
+
+    def read_rules(self, node: Node) -> dict[str, int]:
+        """The rules of a node that differ from its genesis now."""
+        return self.rule_clock.read_rules(node.site, node.pod, node.key.public)
+
+    def skip_to(self, moment: int) -> None:
+        """Let a Unix time pass for the changes of rules."""
+        self.rule_clock.skipped_to = max(self.rule_clock.skipped_to, moment)
+        self._reconnect()
+
+    def gets_blocks(self, node: Node) -> bool:
+        """Whether a node is connected to enough validators with its rules."""
+        blocks = self.update(node.genesis)
+        return self._identify_volume(node.chain, node) in blocks.front
 
     def _identify_volume(self, chain: str, node: Node) -> str:
         """The identity of a node's data."""
@@ -200,20 +223,21 @@ class Ledger:
         remaining_nodes = {node.key.public: node for node in self.nodes() if node.chain == chain}
         while remaining_nodes:
             group = [remaining_nodes.popitem()[1]]
+            rules = self.read_rules(group[0])
             for node in group:  # the list grows during the loop
                 group += [
                     remaining_nodes.pop(peer.key.public)
                     for peer in self.peers(node)
-                    if peer.key.public in remaining_nodes
+                    if peer.key.public in remaining_nodes and self.read_rules(peer) == rules
                 ]
             yield group
 
-    def period(self, document: dict[str, Any]) -> float:
-        """The block period in seconds."""
+    def period(self, document: dict[str, Any], changed_rules: dict[str, int] | None = None) -> float:
+        """The time between two empty blocks in seconds."""
         config = document.get("config") or {}
         for name in ("qbft", "ibft2", "ibft", "clique"):
             if name in config:
-                engine_config = config[name]
+                engine_config = {**config[name], **(changed_rules or {})}
                 return float(
                     engine_config.get("emptyblockperiodseconds") or engine_config.get("blockperiodseconds") or 5
                 )
@@ -221,31 +245,25 @@ class Ledger:
 
     def current(self, genesis: str) -> frozenset[str]:
         """The chain's present validators: those in the genesis, changed by later votes."""
-        voted = self._voted.get(_identify_chain(genesis), {})
-        first = {address for address in _parse_genesis(genesis)[1] if voted.get(address, True)}
-        return frozenset(first | {address for address, join in voted.items() if join})
+        self.update(genesis)
+        return self._find_tally(genesis).validators
+
+    def _find_tally(self, genesis: str) -> Tally:
+        return self._tallies.setdefault(_identify_chain(genesis), Tally(_parse_genesis(genesis)[1]))
 
     def vote(self, node: Node, candidate: str, join: bool) -> bool:
-        """Count a node's vote. More than half of the validators decide, and the change takes effect at once. (Real
-        validators need a few blocks.)
+        """Let a node vote in its next blocks, or when it has become a validator. Returns False for an invalid address.
 
-        The vote of another node counts when it has become a validator. Returns False for an invalid address.
+        GoQuorum's votes count at once, although real ones need blocks, too.
         """
         address = candidate.removeprefix("0x").lower()
         if not candidate.startswith("0x") or not re.fullmatch(r"[0-9a-f]{40}", address):
             return False
-        candidates = self._votes.setdefault(node.chain, {})
-        candidates.setdefault(address, {})[node.key.address] = join
-        for _ in candidates:  # a decision can give another candidate its majority
-            validators = self.current(node.genesis)
-            for other, votes in candidates.items():
-                joins = other not in validators
-                if sum(votes.get(voter) is joins for voter in validators) * 2 > len(validators):
-                    self.update(node.genesis)  # count the blocks of the previous validators first
-                    self._voted.setdefault(node.chain, {})[other] = joins
-                    break
-            else:
-                break
+        self.update(node.genesis)  # the blocks until now do not have this vote
+        tally = self._find_tally(node.genesis)
+        tally.propose(node.key.address, address, join)
+        if not node.config:
+            tally.count_at_once()
         return True
 
     def add_peer(self, node: Node, enode: str) -> bool:

@@ -1,0 +1,26 @@
+# shellcheck shell=bash
+# Confirms a change of the chain's rules for an organization's nodes, and waits until their blocks follow it.
+#   SECRET        the Secret that tells the nodes that all others have the change, too
+#   CONFIRM_BY    the Unix time after which nodes may have given the change up
+#   CHANGE_TIME   the Unix time of the change
+#   URLS          the organization's nodes
+set -uo pipefail
+
+has_changed() {
+  timestamp=$(curl -sf -m 10 -H 'Content-Type: application/json' "$1" \
+    -d '{"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["latest",false]}' | jq -ern 'input.result.timestamp' 2>/dev/null) &&
+    [[ $timestamp =~ ^0x[0-9a-f]+$ ]] && ((timestamp >= CHANGE_TIME))
+}
+
+until kubectl get secret "$SECRET" >/dev/null 2>&1; do
+  if (($(date +%s) >= CONFIRM_BY)); then
+    echo "Error: the nodes have restarted too late for this change of the rules. Deploy again, which allows twice the time."
+    exit 1
+  fi
+  kubectl create secret generic "$SECRET" --from-literal=confirmed=yes --request-timeout=20s || sleep 2
+done
+echo "Waiting for the first block with the new rules, at $(date -u -d "@$CHANGE_TIME" +%H:%M:%S) UTC."
+for url in $URLS; do
+  until has_changed "$url"; do sleep 2; done
+done
+echo "The blocks follow the new rules."

@@ -1,0 +1,100 @@
+"""Steps that put the validators of all organizations into a new genesis, so that none has to be voted in. Pure.
+
+A block carries one vote, so a large network would need hundreds of blocks. Instead, each later organization gets the keys
+of its validators first, and only their addresses go to the founder's genesis Job. Only the run that creates the genesis
+has these steps. If a validator is missing from the genesis nevertheless, `membership` votes it in.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.platforms.besu import keys
+from bevel_tui.platforms.besu.names import releases
+from bevel_tui.platforms.besu.versions import read_settings
+from bevel_tui.platforms.common import release_steps
+from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.shared_names import full_name
+from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, keys_id, namespace_id, release_id
+from bevel_tui.platforms.ethereum.names import besu_roles
+from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, Step
+
+#: the chart's folder with one file for each address, and the beginning of the variables that give them to the Job
+ADDRESS_FOLDER, ADDRESS_VARIABLE = "files/validators", "OTHER_VALIDATOR_"
+
+
+def can_found_together(network: Network) -> bool:
+    """Whether later organizations have validators, and one run can create their keys. With Vault, the charts create them."""
+    return (
+        network.has_current_defaults
+        and network.vault is None
+        and all(organization.managed and organization.state == "new" for organization in network.organizations)
+        and any(besu_roles(organization).validators for organization in network.organizations[1:])
+    )
+
+
+def add_founding_validators(network: Network, steps: Sequence[Step]) -> list[Step]:
+    """Return the steps of a new network with those that bring all addresses to its genesis."""
+    first = founder(network)
+    genesis, *own_nodes = (_identify(network, first, release.name) for release in releases(network, first))
+    added: list[Step] = []
+    needs: dict[str, tuple[str, ...]] = {}
+    addresses: list[HandoffStep] = []
+    for organization in network.organizations[1:]:
+        for node in (release.name for release in releases(network, organization) if release.role == "validator"):
+            node_keys = _plan_keys(network, organization, node)
+            copy = _plan_handoff(node_keys, f"address-of-{node}", organization)
+            config_map = ObjectRef("v1", "ConfigMap", f"{full_name('besu-node', node)}-address", node_keys.namespace)
+            address = _plan_handoff(node_keys, f"address-of-{node}", first)
+            addresses.append(replace(address, target_step=genesis, target_file=f"{ADDRESS_FOLDER}/{node}"))
+            added += [node_keys, replace(copy, target_object=config_map), addresses[-1]]
+            needs[_identify(network, organization, node)] = (copy.id,)
+    needs[genesis] = tuple(address.id for address in addresses)
+    # Validators without a quorum double their timeouts, so the founder's must not wait for another cluster's DNS records.
+    domains = tuple(dns_step_id(one.cluster) for one in network.organizations if besu_roles(one).validators)
+    needs |= dict.fromkeys(own_nodes, domains)
+    for step in steps:
+        if isinstance(step, ReleaseStep) and step.id == genesis:
+            files = tuple(str(address.target_file) for address in addresses)
+            added.append(replace(step, files=files, patches=(*step.patches, ALL_VALIDATORS)))
+        else:
+            added.append(step)
+    return [replace(step, needs=tuple(dict.fromkeys((*step.needs, *needs.get(step.id, ()))))) for step in added]
+
+
+def _identify(network: Network, organization: Organization, release: str) -> str:
+    return release_id(organization.cluster, namespace_of(network, organization), release)
+
+
+def _plan_keys(network: Network, organization: Organization, node: str) -> KeysStep:
+    namespace = namespace_of(network, organization)
+    return KeysStep(
+        id=keys_id(organization.cluster, namespace, node),
+        cluster=organization.cluster,
+        namespace=namespace,
+        organization=organization.name,
+        needs=(namespace_id(organization.cluster, namespace),),
+        estimate=0.1,
+        name=f"{full_name('besu-node', node)}-keys",
+        keys=keys.KIND,
+        password=release_steps.unquoted_reference(read_settings(network).account_password),
+    )
+
+
+def _plan_handoff(node_keys: KeysStep, what: str, target: Organization) -> HandoffStep:
+    """The handoff of a validator's address, still without its place in the target's cluster."""
+    return HandoffStep(
+        id=handoff_id(what, str(node_keys.organization), target.name),
+        cluster=node_keys.cluster,
+        namespace=node_keys.namespace,
+        organization=node_keys.organization,
+        needs=(node_keys.id,),
+        estimate=0.2,
+        source=ObjectRef("v1", "Secret", node_keys.name, node_keys.namespace),
+        key=keys.ADDRESS,
+        target_cluster=target.cluster,
+        policy="frozen",
+    )

@@ -1,0 +1,135 @@
+"""What an edit of the block periods, the EVM version or the gas limit does to a running chain. Pure.
+
+An edit that the chain cannot follow needs a new ledger. Its effect names what would make the change possible.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+from bevel_tui.platforms.besu import versions
+from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, ChainRules
+from bevel_tui.platforms.besu.history import plan_change, read_history, read_rules
+from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version
+from bevel_tui.platforms.common.versions.version_facts import read_current, read_since
+from bevel_tui.platforms.ethereum.besu_settings import FORKS, HIGHEST_GAS_LIMIT
+from bevel_tui.platforms.ethereum.consensus_limits import idle_period
+from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
+from bevel_tui.records.network import Network
+
+#: `Effect.code` of a change that the chain follows, and of one that it cannot
+RULE_CHANGES, RULE_IS_FIXED = "rule-changes", "rule-is-fixed"
+#: a block moves the gas limit by at most this part of it
+_GAS_STEP = 1 / 1024
+_ADOPTED = "bevel-tui does not change the pods and the genesis of an adopted organization"
+
+
+def list_rule_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+    """One effect for each rule that changes, and one for a version that cannot read the earlier changes."""
+    yield from _list_timed_effects(past, wanted)
+    yield from _list_gas_effects(past, wanted)
+    yield from _find_unfit_version(past, wanted)
+
+
+def _make_effect(setting: str, old: object, new: object, kind: Kind, reason: str) -> Effect:
+    code = RULE_CHANGES if kind in ("note", "warning") else RULE_IS_FIXED
+    consent = "" if kind == "never" else GENESIS
+    return Effect(f"platform.{setting}", format_value(old), format_value(new), kind, consent, reason, code, setting)
+
+
+def _list_timed_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+    change, old = plan_change(past, wanted), read_rules(past)
+    if change is None:
+        return
+    obstacle = _find_obstacle(past, wanted, old, change.rules)
+    start = f"the running chain changes about {math.ceil(change.room / 60)} minutes after the deployment begins"
+    for setting in TIMED_SETTINGS:
+        old_value, new_value = getattr(old, setting), getattr(change.rules, setting)
+        if old_value == new_value:
+            continue
+        if obstacle:
+            yield _make_effect(setting, old_value, new_value, "found", obstacle)
+        elif setting == "evm_version":
+            code_limit = ". The code that deploys a contract is then limited to 49,152 bytes"
+            reason = f"{start}. A fork cannot be undone{code_limit if old_value == FORKS[0] else ''}"
+            yield _make_effect(setting, old_value, new_value, "warning", reason)
+        else:
+            yield _make_effect(setting, old_value, new_value, "note", start)
+
+
+def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules) -> str:
+    """The reason why the running chain cannot get these rules. Empty if it can."""
+    besu, changes = versions.read_settings(wanted), read_history(past).changes
+    if any(organization.state == "existing" for organization in wanted.organizations):
+        return _ADOPTED
+    if others := [organization.name for organization in wanted.organizations if not organization.managed]:
+        return (
+            f"all nodes must get the change before one point in time, and this run cannot confirm that for {', '.join(others)}. "
+            "A node without it would leave the chain. One operator must deploy it with access to all clusters"
+        )
+    if changes and changes[-1].state == "proposed":
+        return "the previous change of the rules is still being confirmed; first deploy its preset again"
+    if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
+        return "a fork cannot be undone"
+    if besu.consensus == "clique" or besu.transaction_manager == "tessera":
+        return "a chain with Clique or Tessera stays on a release of Besu that cannot change it at a point in time"
+    if new.evm_version == FORKS[0]:
+        return (
+            f"Besu can schedule this change only on a chain that leaves {FORKS[0]}. To keep the ledger, also set "
+            f"platform.evm_version, for example to {FORKS[-1]}, with Besu {read_current('besu')}"
+        )
+    for network in (past.deployed, wanted):
+        if not _can_run(versions.read_version(network), besu.consensus, old, new):
+            return (
+                f"Besu {versions.read_settings(network).version} cannot make this change. To keep the ledger, first deploy "
+                f"platform.version: {read_current('besu')} alone, and then this change"
+            )
+    return ""
+
+
+def _can_run(version: Version | None, consensus: str, old: ChainRules, new: ChainRules) -> bool:
+    """Whether a version can go from one set of rules to another."""
+    return (
+        new.evm_version in versions.list_working_forks(version, consensus)
+        and (old.block_period == new.block_period or versions.has_change(version, "timed_transitions"))
+        and (old.empty_block_period == new.empty_block_period or versions.has_change(version, "empty_block_period"))
+    )
+
+
+def _find_unfit_version(past: Past, wanted: Network) -> Iterator[Effect]:
+    """An earlier version would read a time as a block number, and reject the chain's blocks."""
+    old, new = versions.read_settings(past.deployed), versions.read_settings(wanted)
+    founded, version = ChainRules.of(versions.read_settings(past.founding)), versions.read_version(wanted)
+    if old.version == new.version or version is None:
+        return
+    if not all(_can_run(version, new.consensus, founded, change.rules) for change in read_history(past).changes):
+        reason = "this version cannot follow the changes of the rules that the chain has made"
+        yield Effect("platform.version", old.version, new.version, "never", "", reason)
+
+
+def _list_gas_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+    old, besu = versions.read_settings(past.deployed).gas_limit, versions.read_settings(wanted)
+    if old == besu.gas_limit:
+        return
+    if any(organization.state == "existing" for organization in wanted.organizations):
+        yield _make_effect("gas_limit", old, besu.gas_limit, "found", _ADOPTED)
+        return
+    if not versions.has_change(versions.read_version(wanted), "proportional_gas_limit"):
+        needed = format_version(read_since("besu", "proportional_gas_limit"))
+        reason = f"Besu {besu.version} hardly moves the gas limit. To keep the ledger, use platform.version {needed} or later"
+        yield _make_effect("gas_limit", old, besu.gas_limit, "found", reason)
+        return
+    blocks = math.ceil(abs(math.log((besu.gas_limit or HIGHEST_GAS_LIMIT) / (old or HIGHEST_GAS_LIMIT))) / _GAS_STEP)
+    reason = (
+        f"each block moves the limit by 1/1024, so it arrives after about {blocks:,} blocks, "
+        f"or {_format_duration(blocks * idle_period(besu))} on an idle chain"
+    )
+    if not all(organization.managed for organization in wanted.organizations):
+        reason += ", if all operators with validators deploy the same limit"
+    yield _make_effect("gas_limit", old, besu.gas_limit, "note", reason)
+
+
+def _format_duration(seconds: float) -> str:
+    return f"{math.ceil(seconds / 60)} min" if seconds < 7200 else f"{round(seconds / 3600)} hours"

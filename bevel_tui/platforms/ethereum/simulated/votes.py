@@ -1,0 +1,56 @@
+"""The votes on a simulated chain's validators. A block carries one vote, which its proposer chooses.
+
+[besu: VoteProposer.java, VoteTally.java]
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, field
+
+
+@dataclass(slots=True)
+class Tally:
+    """The validators of one chain, by their addresses."""
+
+    validators: frozenset[str]
+    #: voter -> candidate -> whether it should be a validator; the next one to be cast comes first
+    _proposals: dict[str, dict[str, bool]] = field(default_factory=dict)
+    #: candidate -> the validators whose blocks have a vote for its change
+    _cast: dict[str, set[str]] = field(default_factory=dict)
+    _counted_block: int = 0
+
+    def propose(self, voter: str, candidate: str, joins: bool) -> None:
+        """Let a node vote in its next blocks."""
+        self._proposals.setdefault(voter, {})[candidate] = joins
+
+    def count_blocks(self, newest: int, running: Collection[str]) -> None:
+        """Count the votes in the blocks up to `newest`, which the `running` validators have proposed in turn."""
+        for number in range(self._counted_block + 1, newest + 1):
+            proposers = sorted(self.validators.intersection(running))
+            if not any(map(self._list_candidates, proposers)):
+                break
+            self._cast_vote(proposers[number % len(proposers)])
+        self._counted_block = max(self._counted_block, newest)
+
+    def count_at_once(self) -> None:
+        """Count all proposals without blocks, for a Job that does not wait for them."""
+        for _ in range(sum(map(len, self._proposals.values()))):
+            for voter in sorted(self.validators):
+                self._cast_vote(voter)
+
+    def _list_candidates(self, voter: str) -> list[str]:
+        proposals = self._proposals.get(voter, {}) if voter in self.validators else {}
+        return [candidate for candidate, joins in proposals.items() if joins != (candidate in self.validators)]
+
+    def _cast_vote(self, voter: str) -> None:
+        candidates = self._list_candidates(voter)
+        if not candidates:
+            return
+        candidate = candidates[0]
+        self._proposals[voter][candidate] = self._proposals[voter].pop(candidate)  # it goes to the end
+        voters = self._cast.setdefault(candidate, set())
+        voters.add(voter)
+        if len(voters & self.validators) * 2 > len(self.validators):
+            self.validators ^= {candidate}
+            del self._cast[candidate]

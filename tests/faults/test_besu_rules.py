@@ -1,0 +1,65 @@
+"""A Besu chain in two simulated clusters changes its rules, although the run is interrupted after each node."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from tests.faults.scene import Scene, ended
+from tests.faults.test_besu_consortium import change_network, deploy
+from tests.faults.test_lost_validators import blocks, delete_namespaces
+
+pytestmark = [
+    pytest.mark.sandbox,
+    pytest.mark.timeout(900),
+    pytest.mark.parametrize("scene", [str(Path(__file__).with_name("consortium.yaml"))], indirect=True),
+]
+
+
+def list_periods(scene: Scene) -> list[int | None]:
+    """The changed block period of each node that gets blocks."""
+    nodes = [node for node in scene.ledger.nodes() if scene.ledger.gets_blocks(node)]
+    return [scene.ledger.read_rules(node).get("blockperiodseconds") for node in nodes]
+
+
+async def interrupt_after_nodes(scene: Scene, network: Any, count: int) -> None:
+    cancel, restarted = Cancellation(), []
+
+    def stop(event: Any) -> None:
+        if event.type == "step-finished" and event.outcome == "ok" and "/validator-" in event.step:
+            restarted.append(event.step)
+            if len(restarted) == count:
+                cancel.request()
+
+    assert ended(await scene.deploy(network=network, when=stop, cancel=cancel))[0] != 0
+    assert len(restarted) >= count
+
+
+async def test_no_interruption_splits_the_chain(scene: Scene) -> None:
+    await deploy(scene, change_network(scene.network, (2, 0), (2, 0), evm_version="london", block_period=3))
+    (first_block,) = {block for _, block in blocks(scene, "east", "west").values()}
+    backups = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
+    wanted = change_network(scene.network, (2, 0), (2, 0), evm_version="osaka", block_period=2)
+    for count in (1, 2, 3, 4):
+        await interrupt_after_nodes(scene, wanted, count)
+        scene.ledger.skip_to(int(time.time()) + 3600)
+        assert list_periods(scene) in ([None] * 4, [2] * 4)
+        scene.ledger.rule_clock.skipped_to = 0
+    await deploy(scene, wanted)
+    assert list_periods(scene) == [2] * 4
+    writes = scene.writes("east"), scene.writes("west")
+    await deploy(scene, wanted)
+    assert (scene.writes("east"), scene.writes("west")) == writes
+
+    async with await scene.client("west") as client:
+        await delete_namespaces(client, "buyer-bes", "bevel-tui")
+    (backup,) = [backup for backup in backups if backup.cluster == "west"]
+    await api.restore_backup(backup, "bevel-west", kubeconfig=scene.kubeconfig)
+    await deploy(scene, change_network(wanted, (2, 0), (2, 1)))
+    assert list_periods(scene) == [2] * 5
+    assert {block for _, block in blocks(scene, "east", "west").values()} == {first_block}
