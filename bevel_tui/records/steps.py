@@ -281,6 +281,8 @@ class KeysStep(Step):
     name: str
     keys: str
     password: SecretValue | None = None
+    #: only the run that founds the ledger has this step; afterwards a release's `produces` describes the Secret
+    is_for_genesis: bool = False
 
 
 @dataclass(frozen=True, slots=True)

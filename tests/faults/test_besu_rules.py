@@ -16,6 +16,7 @@ from tests.faults.test_lost_validators import blocks, delete_namespaces
 
 pytestmark = [
     pytest.mark.sandbox,
+    pytest.mark.long,
     pytest.mark.timeout(900),
     pytest.mark.parametrize("scene", [str(Path(__file__).with_name("consortium.yaml"))], indirect=True),
 ]

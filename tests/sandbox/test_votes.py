@@ -28,7 +28,9 @@ def chain() -> Any:
     genesis = json.dumps(
         {"config": {"qbft": {"blockperiodseconds": 1}}, "extraData": extra_data("qbft", [k.address for k in keys[:4]])}
     )
-    world: Any = SimpleNamespace(clock=Clock(), sites={}, mounted={}, ledgers={}, rpc=None)
+    world: Any = SimpleNamespace(
+        clock=Clock(), sites={}, mounted={}, ledgers={}, rpc=None, troubles=SimpleNamespace(listeners=[])
+    )
     nodes = [Node(None, {}, key, genesis, ()) for key in keys]  # type: ignore[arg-type]
     return Ledger(world), nodes
 

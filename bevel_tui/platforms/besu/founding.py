@@ -80,6 +80,7 @@ def _plan_keys(network: Network, organization: Organization, node: str) -> KeysS
         estimate=0.1,
         name=f"{full_name('besu-node', node)}-keys",
         keys=keys.KIND,
+        is_for_genesis=True,
         password=release_steps.unquoted_reference(read_settings(network).account_password),
     )
 

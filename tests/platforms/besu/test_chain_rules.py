@@ -76,7 +76,7 @@ def test_the_genesis_and_a_second_run_stay_unchanged():
     founded = Past.of(chain(**OLD))
     begun = begin(founded, chain(**NEW, gas_limit=10**8))
     before, during, after = map(plan_steps, (founded, begun, begun.settle({}, "complete")))
-    assert during["east/mint-bes/genesis"] == before["east/mint-bes/genesis"]
+    assert during["east/mint-bes/genesis"].values == before["east/mint-bes/genesis"].values
     releases = [name for name, step in during.items() if step.kind == "release"]
     assert all(during[name].values == after[name].values for name in releases)
     assert during["west/buyer-bes/member-buyer-1"].values["gasTarget"] == "100000000"
