@@ -6,8 +6,6 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
-from bevel_tui.api.running_network import resolve_running
-
 if TYPE_CHECKING:
     from bevel_tui.backup.encrypted_backup_file import Backup
     from bevel_tui.network.model import Network
@@ -29,10 +27,9 @@ async def take_backup(
     `on_failure` gets the name and the error of each organization that cannot be saved, and the others are returned.
     Without it, or if none can be saved, BevelError is raised.
     """
-    from bevel_tui.backup.select_objects import back_up_organizations
+    from bevel_tui.backup.take_backups import take_backups
 
-    network = await resolve_running(network, kubeconfig)
-    return await back_up_organizations(network, kubeconfig, vault, on_failure)
+    return await take_backups(network, kubeconfig, vault, on_failure)
 
 
 def seal_backup(backup: Backup, recipients: Iterable[str]) -> bytes:
@@ -111,7 +108,6 @@ async def save_network_volumes(
     """
     from bevel_tui.backup.save_volumes import save
 
-    network = await resolve_running(network, kubeconfig)
     return await save(
         network,
         backups,

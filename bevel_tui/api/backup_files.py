@@ -106,6 +106,8 @@ async def write_backups(
     for backup in backups:
         _write_backup(network, backup, options, tell, warn)
         failures += _report_missing_objects(network, backup)
+    if others := [organization.name for organization in network.organizations if not organization.managed]:
+        warn(f"This backup leaves out {', '.join(others)}. To save an organization that you operate, add: --as ORG")
     tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     if failures:
         first, *further_failures = failures
@@ -119,7 +121,7 @@ async def write_backups(
 def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell: Tell, warn: Tell) -> None:
     from rich.filesize import decimal
 
-    from bevel_tui.backup.completeness import describe_gaps, unsaved_volumes
+    from bevel_tui.backup.decide.completeness import describe_gaps, unsaved_volumes
     from bevel_tui.backup.encrypted_backup_file import file_stem, write_new
 
     steps.publish_volumes(backup, options.folder)
@@ -137,7 +139,7 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
 
 def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError]:
     """The error for a backup that lacks objects which the nodes of the preset need, if it does."""
-    from bevel_tui.backup.completeness import describe_missing_objects, missing_objects
+    from bevel_tui.backup.decide.completeness import describe_missing_objects, missing_objects
 
     missing = missing_objects(network, backup)
     if not missing:
@@ -211,7 +213,7 @@ def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> s
 
 def find_backed_up_network(backup: Backup) -> Network | None:
     """The preset that was deployed when the backup was taken. None if bevel-tui had not deployed the network."""
-    from bevel_tui.backup.restore import read_deployed_network
+    from bevel_tui.backup.decide.decide_restore import read_deployed_network
 
     try:
         return read_deployed_network(backup)
@@ -221,7 +223,12 @@ def find_backed_up_network(backup: Backup) -> Network | None:
 
 def _tell_gaps(backup: Backup, warn: Tell) -> None:
     """Report what the nodes need and the backup does not contain."""
-    from bevel_tui.backup.completeness import describe_gaps, describe_missing_objects, missing_objects, unsaved_volumes
+    from bevel_tui.backup.decide.completeness import (
+        describe_gaps,
+        describe_missing_objects,
+        missing_objects,
+        unsaved_volumes,
+    )
 
     network = find_backed_up_network(backup)
     if network is None:

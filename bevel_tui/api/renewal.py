@@ -6,8 +6,6 @@ from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
-from bevel_tui.api.running_network import resolve_running
-
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
@@ -22,14 +20,13 @@ async def due_renewals(
     kubeconfig: str | None = None,
     new_keys: Sequence[str] = (),
 ) -> tuple[Renewal, ...]:
-    """What `renew` would do about certificates that end within so many seconds, and with `authorities` about those of CAs
-    whenever they end. Nothing is changed. Raises BevelError."""
+    """What `renew` would do about certificates that expire within so many seconds, and with `authorities` about those of
+    all CAs. Nothing is changed. Raises BevelError."""
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.kube.client import ApiError
-    from bevel_tui.renewal.due_certificates import RenewalScope
+    from bevel_tui.renewal.decide.due_certificates import RenewalScope
     from bevel_tui.renewal.renew import find_due_renewals
 
-    network = await resolve_running(network, kubeconfig)
     try:
         return await find_due_renewals(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig)
     except ApiError as error:
@@ -45,7 +42,7 @@ async def renew(
     cancel: Cancellation | None = None,
     new_keys: Sequence[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew the certificates of this operator's organizations that end within so many seconds, one node at a time.
+    """Renew the certificates of this operator's organizations that expire within so many seconds, one node at a time.
 
     The CA of a Fabric organization is renewed with them where less than a year and a half of it is left, and always with
     `authorities`. Raises BevelError: lease-held, interrupted between two identities, step-failed when a node does not work
@@ -55,10 +52,9 @@ async def renew(
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.kube.client import ApiError
-    from bevel_tui.renewal.due_certificates import RenewalScope
+    from bevel_tui.renewal.decide.due_certificates import RenewalScope
     from bevel_tui.renewal.renew import renew as run
 
-    network = await resolve_running(network, kubeconfig)
     try:
         async with aclosing(
             run(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig, cancel)

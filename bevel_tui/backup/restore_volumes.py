@@ -3,29 +3,29 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from bevel_tui.backup import volume_snapshots
+from bevel_tui.backup.decide.decide_restore import read_deployed_network
+from bevel_tui.backup.decide.decide_restored_volumes import decide_restored_volumes, list_pull_secrets
 from bevel_tui.backup.encrypted_backup_file import Backup, Volume
-from bevel_tui.backup.restore import read_deployed_network
-from bevel_tui.backup.storage_classes import assign_cluster_classes, provide_classes, temporary_classes
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
-from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.labels import RESTORED, UNFINISHED, network_labels
+from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.release_steps import secret_steps
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.network import Storage
-from bevel_tui.records.objects import get_annotations, get_labels
+from bevel_tui.records.objects import ref_of
 from bevel_tui.records.steps import ObjectRef, SecretStep
 
 
@@ -46,19 +46,9 @@ async def check(
     created. Raises BevelError."""
     await asyncio.to_thread(_verify_files, backup, folder)
     network = read_deployed_network(backup)
-    Secrets.resolve(_pull_secret_steps(network, backup.organization))
-    client = await connect_client(context, kubeconfig)
-    access = Access(backup.cluster, context, None, client)
-    try:
-        missing = [volume for volume in backup.volumes if await _is_missing(access, volume)]
-        missing = await assign_cluster_classes(client, missing, _find_storage(network, backup), storage_class)
-        await temporary_classes(client, missing, _find_storage(network, backup), storage_class)
-        if any(volume.snapshot for volume in missing):
-            await volume_snapshots.insist_on_controller(access)
-    except ApiError as error:
-        raise cluster_error(client, error) from None
-    finally:
-        await client.close()
+    Secrets.resolve(list_pull_secrets(network, backup.organization))
+    async with connect_cluster(backup.cluster, context, kubeconfig) as access:
+        await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
 
 
 async def restore(
@@ -79,24 +69,22 @@ async def restore(
     """
     await asyncio.to_thread(_verify_files, backup, folder)
     network = read_deployed_network(backup)
-    client = await connect_client(context, kubeconfig)
-    access = Access(backup.cluster, context, None, client)
-    try:
-        async with hold_network_leases({backup.cluster: client}, network.name, lost=lambda why: None):
-            await _create_pull_secret(access, network, backup.organization)
-            missing = [volume for volume in backup.volumes if await _is_missing(access, volume)]
-            for volume in backup.volumes:
-                if volume not in missing:
-                    tell(await _describe_existing_volume(access, volume))
-            missing = await assign_cluster_classes(client, missing, _find_storage(network, backup), storage_class)
-            classes = await temporary_classes(client, missing, _find_storage(network, backup), storage_class)
-            async with provide_classes(client, classes):
-                await _restore_volumes(access, network, _Source(backup, folder, keys, tell), missing)
-        return len(missing)
-    except ApiError as error:
-        raise cluster_error(client, error) from None
-    finally:
-        await client.close()
+    async with (
+        connect_cluster(backup.cluster, context, kubeconfig) as access,
+        hold_network_leases({backup.cluster: access.client}, network.name, lost=lambda why: None),
+    ):
+        proposal = await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
+        for note in proposal.notes:
+            tell(note)
+        for step in proposal.pull_secrets:
+            await _create_pull_secret(access, network, step)
+        for temporary_class in proposal.temporary_classes:
+            await create_missing(access.client, temporary_class)
+        await _restore_volumes(access, network, _Source(backup, folder, keys, tell), proposal.missing)
+        for temporary_class in proposal.temporary_classes:  # after an error, they stay for the next restore
+            with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
+                await access.client.delete(ref_of(temporary_class))
+    return len(proposal.missing)
 
 
 async def _restore_volumes(access: Access, network: Network, source: _Source, missing: Sequence[Volume]) -> None:
@@ -128,21 +116,6 @@ async def _restore_volumes(access: Access, network: Network, source: _Source, mi
     await gather_all(fill_release(release) for release in dict.fromkeys(volume.release for volume in available))
     if lost:
         raise lost[0]
-
-
-def _find_storage(network: Network, backup: Backup) -> Storage | None:
-    return next((cluster.storage for cluster in network.clusters if cluster.name == backup.cluster), None)
-
-
-async def _describe_existing_volume(access: Access, volume: Volume) -> str:
-    """A sentence about a volume that the cluster has already."""
-    claim = await access.client.get(ObjectRef("v1", "PersistentVolumeClaim", volume.name, _namespace_of(volume)))
-    if RESTORED in get_annotations(claim or {"metadata": {}}):
-        return f"{volume.name} was already restored and is left unchanged"
-    return (
-        f"{volume.name} already exists and keeps its content, which differs from the backup. To use the backup's content, "
-        f"back up this volume, stop {volume.release}, delete the PersistentVolumeClaim, and restore again"
-    )
 
 
 async def _create_claim(access: Access, volume: Volume) -> None:
@@ -177,24 +150,12 @@ async def _fill_volumes(access: Access, network: Network, source: _Source, volum
             await _mark_complete(access, volume, source.backup)
 
 
-def _pull_secret_steps(network: Network, organization: str) -> list[SecretStep]:
-    """The step for the Secret with the login of a private registry, if the network has one."""
-    if network.registry is None:
-        return []
-    org = next(candidate for candidate in network.organizations if candidate.name == organization)
-    return [step for step in secret_steps(network, org) if step.name == network.registry.pull_secret]
-
-
-async def _create_pull_secret(access: Access, network: Network, organization: str) -> None:
-    """Create the Secret with the login of a private registry. The pod that fills volumes needs it before the
-    deployment."""
-    for step in _pull_secret_steps(network, organization):
-        if await access.client.get(ObjectRef("v1", "Secret", step.name, step.namespace)) is None:
-            meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
-            data = Secrets.resolve([step]).data(step)
-            await access.client.create(
-                {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
-            )
+async def _create_pull_secret(access: Access, network: Network, step: SecretStep) -> None:
+    meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
+    data = Secrets.resolve([step]).data(step)
+    await create_missing(
+        access.client, {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
+    )
 
 
 def _verify_files(backup: Backup, folder: Path) -> None:
@@ -216,8 +177,3 @@ def _verify_files(backup: Backup, folder: Path) -> None:
             details=tuple(wrong[1:]),
             remedy="Keep all of the backup's files in the same folder. If they are lost, restore only the keys: --without-volumes",
         )
-
-
-async def _is_missing(access: Access, volume: Volume) -> bool:
-    claim = await access.client.get(ObjectRef("v1", "PersistentVolumeClaim", volume.name, _namespace_of(volume)))
-    return claim is None or UNFINISHED in get_labels(claim)

@@ -8,13 +8,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
-from typing import Any, Literal
 
 from bevel_tui.backup import volume_snapshots
+from bevel_tui.backup.decide.decide_volumes import Method, MissingRights, NodeCopy, VolumeProposal, decide_volumes
+from bevel_tui.backup.decide.volume_nodes import VolumeNode, advise_pause
 from bevel_tui.backup.encrypted_backup_file import Backup, Volume, file_stem, rename_new
 from bevel_tui.backup.volume_encryption import encrypt
-from bevel_tui.backup.volume_nodes import VolumeNode, advise_pause, list_volume_nodes
-from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, needed_rights, run_volume_pod
+from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
@@ -22,24 +22,16 @@ from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.node_control import NodePods, StartedByOthers, run_while_stopped, start_node, wait_until_working
 from bevel_tui.clusters.node_roles import find_endorser
 from bevel_tui.clusters.node_stops import NodeStops
-from bevel_tui.clusters.state import volume_marks
-from bevel_tui.clusters.state.lease import hold_network_leases
+from bevel_tui.clusters.observe import Readers
+from bevel_tui.clusters.operation import Operation, StopSignal
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
-from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_mutable
-from bevel_tui.records.steps import ObjectRef
-from bevel_tui.survey.permissions import Need, describe_needs, find_missing_rights, render_roles
+from bevel_tui.survey.permissions import find_missing_rights
 
-#: with ``snapshot``, files are copied if the storage driver has no snapshots
-Method = Literal["copy", "snapshot"]
 #: callback for progress messages, a sentence each
 Tell = Callable[[str], None]
-CLASS = "storage.k8s.io/v1"
-#: prefix of the annotations by which Helm accepts an existing object as part of a release
-_HELM = "meta.helm.sh/"
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,11 +39,11 @@ class _SaveSettings:
     """The settings for saving volumes."""
 
     network: Network
-    method: Method
     recipients: Sequence[str]
     folder: Path
     tell: Tell
     clusters: Mapping[str, Access]
+    stop_signal: StopSignal
 
     def find_pods(self, node: VolumeNode) -> NodePods:
         return NodePods(self.clusters[node.cluster], node.namespace, node.release, node.replicas, node.chart)
@@ -100,7 +92,6 @@ async def save(
     results = {backup.organization: _SavedVolumes(backup) for backup in backups}
     own_organizations = [org for org in network.organizations if org.managed]
     clusters, unreachable = await connect_some(network, {org.cluster for org in own_organizations}, kubeconfig)
-    settings = _SaveSettings(network, method, recipients, folder, tell, clusters)
     homes = {
         org.name: (clusters[org.cluster], namespace_of(network, org))
         for org in own_organizations
@@ -111,9 +102,14 @@ async def save(
     is_finished = False
     try:
         if any(result.error is None for result in results.values()):
-            clients = {name: access.client for name, access in clusters.items()}
-            async with hold_network_leases(clients, network.name, lost=lambda why: None):
-                await _save_nodes(settings, homes, results, set(releases))
+            rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
+            readers: Readers = {
+                MissingRights: lambda asked: find_missing_rights(clusters[asked.cluster].client, asked.needs)
+            }
+            stop_signal = StopSignal()
+            async with Operation(network, clusters).hold(rule, stop_signal, readers) as proposal:
+                settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
+                await _save_nodes(settings, proposal, homes, results)
         for name, result in results.items():
             if result.error is None:
                 with result.record_error():
@@ -135,36 +131,24 @@ async def save(
 
 async def _save_nodes(
     settings: _SaveSettings,
+    proposal: VolumeProposal,
     homes: Mapping[str, tuple[Access, str]],
     results: Mapping[str, _SavedVolumes],
-    releases: set[str],
 ) -> None:
-    """Check what can be checked before the first stop, then fill `results`. `homes` has each organization's namespace."""
-    steps = build(settings.network).steps
-    everywhere = []
-    for name, (access, namespace) in homes.items():
-        workloads = [
-            one
-            for kind in ("StatefulSet", "Deployment")
-            for one in await access.client.list("apps/v1", kind, namespace)
-        ]
-        everywhere += list_volume_nodes(name, access.name, namespace, workloads, steps)
+    """Execute the proposal, and fill `results`. `homes` has each organization's cluster and namespace."""
     for name, result in results.items():
+        result.error = result.error or proposal.failures.get(name)
         if result.error is None:
             with result.record_error():
-                await _check_rights(*homes[name], settings.method)
-                await delete_leftover_pods(
-                    *homes[name], settings.network.name
-                )  # they hold the volumes of stopped nodes
-    left_stopped = [node for node in everywhere if node.is_left_stopped]
+                await delete_leftover_pods(*homes[name], settings.network.name)
+    left_stopped = [node for node in proposal.nodes if node.is_left_stopped]
     for node in left_stopped:  # all at once, because they may need each other for a quorum
         await start_node(settings.find_pods(node))
     for node in left_stopped:
         await wait_until_working(settings.find_pods(node))
         settings.tell(f"An earlier backup left {node.release} stopped. The node is now running again.")
-    _check_releases(everywhere, releases)
-    nodes = [node for node in everywhere if node.organization in results and (not releases or node.release in releases)]
-    stops = NodeStops(settings.network, steps, {access.name: access for access, _ in homes.values()})
+    copies = {copy.node.id: copy for copy in proposal.copies}
+    stops = NodeStops(settings.network, proposal.steps, settings.clusters)
     places = asyncio.Semaphore(CONCURRENT_PODS)
 
     async def save_lane(lane: Sequence[VolumeNode]) -> None:
@@ -173,9 +157,9 @@ async def _save_nodes(
             async with places:
                 if result.error is None:
                     with result.record_error():
-                        await _save_node(settings, node, everywhere, stops, result)
+                        await _save_node(settings, copies[node.id], proposal.nodes, stops, result)
 
-    for lanes in await plan_rounds(nodes, stops):
+    for lanes in await plan_rounds([copy.node for copy in proposal.copies], stops):
         await gather_all(map(save_lane, lanes))
 
 
@@ -226,45 +210,17 @@ def _partial_path(folder: Path, name: str) -> Path:
     return folder / f".{name}.part"
 
 
-def _check_releases(nodes: Iterable[VolumeNode], chosen_releases: set[str]) -> None:
-    """Check that all releases exist and have volumes. Raises BevelError."""
-    available_releases = {node.release for node in nodes}
-    if unknown := sorted(chosen_releases - available_releases):
-        message = f"Your organizations have no release {', '.join(unknown)} with volumes."
-        raise BevelError(Code.USAGE, message, remedy=f"Name one of: {', '.join(sorted(available_releases))}")
-
-
-async def _check_rights(access: Access, namespace: str, method: Method) -> None:
-    """Check the user's rights before any node is stopped. Raises BevelError."""
-    required_rights = needed_rights(namespace) | {
-        Need(namespace, "apps", "statefulsets", verb) for verb in ("patch", "watch")
-    }
-    required_rights |= {Need(namespace, "", "persistentvolumeclaims", "get")}
-    useful = {Need(None, "storage.k8s.io", "storageclasses", "get")}
-    if method == "snapshot" and await volume_snapshots.read_classes(access):
-        required_rights |= volume_snapshots.needed_rights(namespace)
-        useful |= {Need(None, "", "persistentvolumes", "get")}  # without it, files are copied
-    denied = await find_missing_rights(access.client, required_rights | useful)
-    if not required_rights.isdisjoint(denied):
-        raise BevelError(
-            Code.ACCESS_DENIED,
-            f"You do not have permission to save volumes in cluster {access.name}. Nothing was changed.",
-            details=(*describe_needs(denied), *render_roles(denied, "bevel-tui-volumes").splitlines()),
-            remedy="Ask the cluster administrator to apply the roles shown and to bind them to your user.",
-        )
-
-
 async def _save_node(
-    settings: _SaveSettings, node: VolumeNode, everywhere: Sequence[VolumeNode], stops: NodeStops, result: _SavedVolumes
+    settings: _SaveSettings, copy: NodeCopy, everywhere: Sequence[VolumeNode], stops: NodeStops, result: _SavedVolumes
 ) -> None:
     """Add the volumes of one node to `result`. Snapshots are taken, but may not be stored yet."""
-    volumes = {claim: await _describe_volume(settings, node, claim) for claim in node.claims}
-    kinds = await _snapshot_classes(settings, node, volumes) if settings.method == "snapshot" else None
+    node, volumes, kinds = copy.node, copy.volumes, copy.snapshot_classes
     is_ambiguous = sum(other_node.release == node.release for other_node in everywhere) > 1
     name = f"{node.release} of {node.organization}" if is_ambiguous else node.release
     if ledger_node := stops.find_node(node.id):
-        async for report in stops.wait_for_turn(ledger_node):
+        async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check):
             settings.tell(report.text)
+    settings.stop_signal.check()
     settings.tell(f"{name}: stopping it to {'copy' if kinds is None else 'take snapshots of'} its volumes")
     try:
         if kinds is None:
@@ -313,20 +269,6 @@ async def _take_snapshots(
         result.volumes.append(replace(volume, snapshot={"name": name}))
 
 
-async def _snapshot_classes(
-    settings: _SaveSettings, node: VolumeNode, volumes: Mapping[str, Volume]
-) -> dict[str, str] | None:
-    """The VolumeSnapshotClass for each claim. None if a driver has none."""
-    classes_by_driver = await volume_snapshots.read_classes(settings.clusters[node.cluster])
-    drivers = {
-        claim: await volume_snapshots.find_driver(settings.clusters[node.cluster], node.namespace, claim)
-        for claim in volumes
-    }
-    if not all(driver in classes_by_driver for driver in drivers.values()):
-        return None
-    return {claim: classes_by_driver[str(driver)] for claim, driver in drivers.items()}
-
-
 async def _wait_for_snapshots(volumes: Sequence[Volume], access: Access, namespace: str, tell: Tell) -> list[Volume]:
     """Wait until the snapshots among the volumes are stored, and return the volumes with their handles."""
     names = [volume.snapshot["name"] for volume in volumes if volume.snapshot]
@@ -339,55 +281,3 @@ async def _wait_for_snapshots(volumes: Sequence[Volume], access: Access, namespa
         replace(volume, snapshot=stored_snapshots[volume.snapshot["name"]]) if volume.snapshot else volume
         for volume in volumes
     ]
-
-
-async def _describe_volume(settings: _SaveSettings, node: VolumeNode, claim: str) -> Volume:
-    """The description of a volume before it is saved."""
-    client = settings.clusters[node.cluster].client
-    claim_object = await client.get(ObjectRef("v1", "PersistentVolumeClaim", claim, node.namespace))
-    if claim_object is None:
-        raise BevelError(Code.STEP_FAILED, f"PersistentVolumeClaim {node.namespace}/{claim} is missing.")
-    mark = volume_marks.read_mark(
-        claim_object, volume_marks.find_pod(claim_object, await client.list("v1", "Pod", node.namespace))
-    )
-    if mark is not None:  # a restored volume must tell which versions can read it
-        get_mutable(claim_object, "metadata", "annotations")[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
-    kind = claim_object["spec"].get("storageClassName")
-    try:
-        storage_class = await client.get(ObjectRef(CLASS, "StorageClass", kind)) if kind else None
-    except ApiError as error:
-        if error.status != 403:
-            raise
-        storage_class = None
-    return Volume(
-        release=node.release,
-        claim=_strip_claim(claim_object, ("accessModes", "resources", "storageClassName", "volumeMode")),
-        storage_class=None if storage_class is None else _strip_class(storage_class),
-    )
-
-
-def _strip_claim(claim: Mapping[str, Any], fields: Iterable[str]) -> dict[str, Any]:
-    """A claim without its binding to a volume or machine, so that it can be created again."""
-    spec = {key: claim["spec"][key] for key in fields if key in claim["spec"]}
-    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": _select_metadata(claim), "spec": spec}
-
-
-def _strip_class(storage_class: Mapping[str, Any]) -> dict[str, Any]:
-    settings = {key: value for key, value in storage_class.items() if key not in {"metadata", "apiVersion", "kind"}}
-    return {"apiVersion": CLASS, "kind": "StorageClass", "metadata": _select_metadata(storage_class), **settings}
-
-
-def _select_metadata(obj: Mapping[str, Any]) -> dict[str, Any]:
-    meta = obj["metadata"]
-    annotations = {
-        key: value
-        for key, value in (meta.get("annotations") or {}).items()
-        if key.startswith((_HELM, volume_marks.ANNOTATION))
-    }
-    metadata = {
-        "name": meta["name"],
-        "namespace": meta.get("namespace"),
-        "labels": meta.get("labels"),
-        "annotations": annotations,
-    }
-    return {key: value for key, value in metadata.items() if value}

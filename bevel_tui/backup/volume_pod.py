@@ -21,7 +21,6 @@ from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.shell import kubectl
-from bevel_tui.survey.permissions import Need
 
 ROLE_COPY = "volume-copy"
 CONTAINER = "copy"
@@ -41,17 +40,6 @@ FILL = (
     'head -c "$1" | tar -xzpf - --numeric-owner -C "$to" && '
     '{ [ "$to" = "$2" ] || { find "$to" -mindepth 1 -maxdepth 1 -exec mv {} "$2" ";" && rmdir "$to"; }; }'
 )
-
-
-def needed_rights(namespace: str) -> frozenset[Need]:
-    """The rights to run such a pod and commands in it."""
-    rights = {
-        ("batch", "jobs"): ("list", "create", "delete"),
-        ("", "pods"): ("list", "watch"),
-        ("", "events"): ("list", "watch"),
-        ("", "pods/exec"): ("get", "create"),  # the server's version determines the required one
-    }
-    return frozenset(Need(namespace, *resource, verb) for resource, verbs in rights.items() for verb in verbs)
 
 
 @dataclass(frozen=True, slots=True)

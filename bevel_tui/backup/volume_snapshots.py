@@ -10,78 +10,27 @@ import asyncio
 import contextlib
 import secrets
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 
+from bevel_tui.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.running.running import Running
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import (
     MutableObject,
-    get_annotations,
-    get_spec,
     get_status,
 )
 from bevel_tui.records.quantities import quantity
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.survey.permissions import Need
 
-GROUP = "snapshot.storage.k8s.io"
-_VERSION = f"{GROUP}/v1"
-_DEFAULT = "snapshot.storage.kubernetes.io/is-default-class"
+_VERSION = f"{SNAPSHOTS}/v1"
 #: timeouts in seconds until a snapshot is taken, until the provider has stored it, and until another cluster knows it
 _CUT, _STORED, _KNOWN = 300.0, 6 * 3600.0, 300.0
 #: seconds for which an error may persist; the controller repeats what has failed
 _REPEATED = 60.0
-
-
-def needed_rights(namespace: str) -> frozenset[Need]:
-    """The rights to take snapshots, and to keep them when their cluster is gone."""
-    snapshot_rights = {
-        Need(namespace, GROUP, "volumesnapshots", verb) for verb in ("create", "get", "list", "watch", "delete")
-    }
-    return frozenset(snapshot_rights | {Need(None, GROUP, "volumesnapshotcontents", "patch")})
-
-
-async def read_classes(access: Access) -> dict[str, str]:
-    """The VolumeSnapshotClass of each storage driver. Empty if the cluster has no snapshots or the user may not read
-    the classes."""
-    try:
-        snapshot_classes = await access.client.list(_VERSION, "VolumeSnapshotClass")
-    except ApiError as error:
-        if error.status in {403, 404}:
-            return {}
-        raise
-    snapshot_classes.sort(key=lambda snapshot_class: get_annotations(snapshot_class).get(_DEFAULT) == "true")
-    return {
-        str(snapshot_class["driver"]): str(snapshot_class["metadata"]["name"]) for snapshot_class in snapshot_classes
-    }  # the default class comes last and has priority
-
-
-async def insist_on_controller(access: Access) -> None:
-    """Check that the cluster has snapshots. Raises BevelError, and ApiError."""
-    try:
-        await access.client.list(_VERSION, "VolumeSnapshotClass")
-    except ApiError as error:
-        if error.status != 404:
-            raise
-        raise BevelError(
-            Code.STEP_FAILED,
-            f"The backup contains volume snapshots, but the cluster in context {access.context!r} has no snapshot controller.",
-            remedy="Install the external-snapshotter and the storage driver that created the snapshots. To restore without "
-            "volumes, add: --without-volumes",
-        ) from None
-
-
-async def find_driver(access: Access, namespace: str, name: str) -> str | None:
-    """The storage driver of a claim's volume. None if it has none, or if the user may not read PersistentVolumes."""
-    claim = await access.client.get(ObjectRef("v1", "PersistentVolumeClaim", name, namespace)) or {"spec": {}}
-    try:
-        volume = await access.client.get(ObjectRef("v1", "PersistentVolume", str(claim["spec"].get("volumeName"))))
-    except ApiError as error:
-        if error.status == 403:
-            return None
-        raise
-    return (get_spec(volume or {}).get("csi") or {}).get("driver")
 
 
 async def take_snapshots(
@@ -126,9 +75,9 @@ async def delete_snapshots(access: Access, namespace: str, names: Iterable[str])
     """Delete snapshots of a backup that has failed, also those that the provider would retain. What cannot be deleted
     stays."""
     for name in names:
-        with contextlib.suppress(ApiError):
+        with contextlib.suppress(ApiError, BevelError):
             ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
-            status = get_status(await access.client.get(ref) or {})
+            status = get_status(await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref)) or {})
             if content := status.get("boundVolumeSnapshotContentName"):
                 policy = {"spec": {"deletionPolicy": "Delete"}}
                 await access.client.patch(ObjectRef(_VERSION, "VolumeSnapshotContent", str(content)), policy)
@@ -171,7 +120,8 @@ async def import_snapshot(
     Raises BevelError if the cluster's driver does not find it, and ApiError. The next call begins again.
     """
     name = snapshot["name"]
-    if await access.client.get(ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)) is None:
+    ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
+    if await evaluate_in(access, lambda running: running.get(access.name, ref)) is None:
         await _create_snapshot_objects(access, namespace, snapshot, labels)
     await _wait_for_status(access, namespace, name, "readyToUse", _KNOWN, _REPEATED)
 
@@ -181,7 +131,7 @@ def claim_from(claim: MutableObject, snapshot: Mapping[str, str]) -> MutableObje
     volume larger than its claim, and refuses smaller ones [VolumeSnapshotContent, restoreSize]."""
     resources = claim["spec"]["resources"]
     largest = max(resources["requests"]["storage"], snapshot["size"], key=quantity)
-    source = {"apiGroup": GROUP, "kind": "VolumeSnapshot", "name": snapshot["name"]}
+    source = {"apiGroup": SNAPSHOTS, "kind": "VolumeSnapshot", "name": snapshot["name"]}
     snapshot_spec = {"resources": {**resources, "requests": {"storage": largest}}, "dataSource": source}
     return {**claim, "spec": {**claim["spec"], **snapshot_spec}}
 

@@ -8,11 +8,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.helm.running_values import FLUX_NAME
 from bevel_tui.kube.client import ApiError, ref_of
+from bevel_tui.plan.running.running import Running
 from bevel_tui.records.argocd import application_of
-from bevel_tui.records.objects import Object, get_labels
-from bevel_tui.renewal.organization_state import renewal_error
+from bevel_tui.records.objects import Object, get_labels, get_name
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
 
 
 async def replace_copies(
@@ -23,24 +25,32 @@ async def replace_copies(
     The object with the name `apart_from` is not changed. Returns the changed objects that Flux or Argo CD apply from Git,
     and would set back. Raises BevelError.
     """
+    copies = await evaluate_in(access, lambda running: _find_copies(running, access.name, namespace, kinds, old))
     from_git = []
-    for kind in kinds:
+    for obj, keys in copies:
+        if get_name(obj) == apart_from:
+            continue
+        if application_of(obj) or FLUX_NAME in get_labels(obj):
+            from_git.append(f"{obj['kind']} {namespace}/{get_name(obj)}")
         try:
-            for obj in await access.client.list("v1", kind, namespace, labels="owner!=helm"):
-                data = dict(obj.get("data") or {})
-                new_values = {
-                    key: _encode_value(kind, new) for key, text in data.items() if _is_same_certificate(kind, text, old)
-                }
-                if new_values and obj["metadata"]["name"] != apart_from:
-                    if application_of(obj) or FLUX_NAME in get_labels(obj):
-                        from_git.append(f"{kind} {namespace}/{obj['metadata']['name']}")
-                    await _write_values(access, {**obj, "apiVersion": "v1", "kind": kind}, new_values)
-                (obj.get("data") or {}).clear()
+            await _write_values(access, obj, dict.fromkeys(keys, _encode_value(obj["kind"], new)))
         except ApiError as error:
             raise renewal_error(
                 f"The certificate copies in namespace {namespace} cannot be changed: {error.message}"
             ) from None
     return tuple(from_git)
+
+
+def _find_copies(
+    running: Running, cluster: str, namespace: str, kinds: Sequence[str], pem: bytes
+) -> list[tuple[dict[str, Any], list[str]]]:
+    """The objects that contain a certificate, each with the keys of its copies."""
+    copies = []
+    for kind in kinds:
+        for obj in running.list(cluster, "v1", kind, namespace, labels="owner!=helm"):
+            if keys := [key for key, text in (obj.get("data") or {}).items() if _is_same_certificate(kind, text, pem)]:
+                copies.append(({**obj, "apiVersion": "v1", "kind": kind}, keys))
+    return copies
 
 
 async def _write_values(access: Access, obj: dict[str, Any], new_values: Mapping[str, str]) -> None:

@@ -18,8 +18,9 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     parse_certificate,
 )
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.signatures import find_job_settings, sign_with_ca
 
 #: the lifetime of certificates that the CA itself issues to nodes and persons

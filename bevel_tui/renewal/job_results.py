@@ -11,7 +11,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.records.objects import get_name, get_pod_spec
 from bevel_tui.records.restricted_job import MARK
-from bevel_tui.renewal.organization_state import renewal_error
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
 
 #: maximum number of log lines to read
 _LINES = 10_000

@@ -7,15 +7,15 @@ from contextlib import aclosing
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.node_stops import NodeStops
+from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
-from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.common.renewal.renewal_records import Identity
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
+from bevel_tui.records.steps import Step
 from bevel_tui.renewal.organization_state import OrganizationRenewal
-from bevel_tui.renewal.renewal_lock import StopSignal
 from bevel_tui.renewal.replace_nodes import replace_node, require_working_orderers
 
 #: a node with its organization. It has no LedgerNode if no service depends on it
@@ -23,7 +23,7 @@ DueNode = tuple[OrganizationRenewal, Identity, LedgerNode | None]
 
 
 async def replace_due_nodes(
-    organizations: Sequence[OrganizationRenewal], stop_signal: StopSignal
+    organizations: Sequence[OrganizationRenewal], steps: Sequence[Step], stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
     """Replace the due nodes of this operator's organizations. Raises the first BevelError.
 
@@ -34,7 +34,7 @@ async def replace_due_nodes(
     if not due:
         return
     network = organizations[0].network
-    stops = NodeStops(network, build(network).steps, {org.access.name: org.access for org in organizations})
+    stops = NodeStops(network, steps, {org.access.name: org.access for org in organizations})
     nodes = {(node.organization, node.release): node for node in list_stoppable_nodes(network) if node.managed}
     due_nodes: list[DueNode] = [(org, one, nodes.get((org.organization.name, one.name))) for org, one in due]
     _, down = await stops.plan_lanes(list(nodes.values()))
@@ -97,7 +97,7 @@ async def _replace_in_turn(
     if node is not None:
         async for stop_report in stops.wait_for_turn(node, stop_signal.check):
             if stop_report.kind == "waits":
-                yield org.say("due", identity, stop_report.text)
+                yield org.report("due", identity, stop_report.text)
             else:
                 remarks.append(stop_report.text)
     async for report in replace_node(org, identity, " ".join(remarks)):

@@ -7,11 +7,14 @@ is replaced when the last one shows its new certificate and takes part in the le
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncGenerator
-from contextlib import aclosing
+from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from contextlib import aclosing, asynccontextmanager
+from functools import partial
 
-from bevel_tui.clusters.connect_clusters import close_connections
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all
+from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.operation import Operation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal.renewal_records import Change, Identity
@@ -19,14 +22,14 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal import self_signed
-from bevel_tui.renewal.due_certificates import RenewalScope, read_organizations
+from bevel_tui.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
+from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.renewal.enrolment import enrol_identities
 from bevel_tui.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.renewal.node_replacements import replace_due_nodes
-from bevel_tui.renewal.organization_state import OrganizationRenewal, connect_own_clusters
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.renew_ca import mark_run_finished, renew_authority
 from bevel_tui.renewal.renew_in_ledger import change_ledger_configuration
-from bevel_tui.renewal.renewal_lock import hold_renewal_leases
 from bevel_tui.renewal.revocation import remember_serials, revoke
 from bevel_tui.renewal.revocation_record import read_record
 from bevel_tui.renewal.secret_data import (
@@ -41,17 +44,12 @@ async def find_due_renewals(
     network: Network, wanted: RenewalScope, kubeconfig: str | None = None
 ) -> tuple[Renewal, ...]:
     """The renewals that `renew` would make in this operator's organizations. Changes nothing. Raises BevelError."""
-    _refuse_keys_without_users(network, wanted)
-    record = platform(network.platform.type)
-    if record.certificates() is None:
+    if not _has_certificates(network, wanted):
         return ()
-    clusters = await connect_own_clusters(network, kubeconfig)
-    if record.renewal() is None:
-        return await self_signed.find_due_renewals(network, wanted, clusters)
-    try:
-        return tuple(line for org in await read_organizations(network, clusters, wanted) for line in org.planned())
-    finally:
-        await close_connections(clusters.values())
+    async with _connect_own_clusters(network, kubeconfig) as clusters:
+        return tuple(
+            (await Operation(network, clusters).decide(partial(list_due_renewals, scope=wanted))).list_reports()
+        )
 
 
 async def renew(
@@ -61,53 +59,71 @@ async def renew(
 
     Raises BevelError (step-failed) if a node does not work with its new certificates. Its old ones are restored then.
     """
-    _refuse_keys_without_users(network, wanted)
-    record = platform(network.platform.type)
-    if record.certificates() is None:
+    if not _has_certificates(network, wanted):
         return
-    clusters = await connect_own_clusters(network, kubeconfig)
-    if record.renewal() is None:
-        async with aclosing(self_signed.renew(network, wanted, clusters, cancel)) as reports:
+    stop_signal = StopSignal(cancel)
+    async with (
+        _connect_own_clusters(network, kubeconfig) as clusters,
+        Operation(network, clusters).hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal,
+    ):
+        for line in proposal.list_reports():
+            yield line
+        if proposal.organizations:
+            execution = _renew_with_cas(proposal, clusters, stop_signal, wanted)
+        else:
+            execution = self_signed.renew(proposal, clusters, stop_signal)
+        async with aclosing(execution) as reports:
             async for line in reports:
                 yield line
-        return
-    async with hold_renewal_leases(network.name, clusters, cancel) as stop_signal:
-        everywhere = await read_organizations(network, clusters, wanted)
-        for org in everywhere:
-            for line in org.planned():
-                yield line
-        if wanted.new_keys:
-            for org in everywhere:
-                stop_signal.check()
-                for line in await _replace_due_keys(org):
-                    yield line
-        for org in everywhere:
-            if org.ca_due:
-                stop_signal.check()
-                async for line in _renew_expired_admins(org):
-                    yield line
-                async for line in renew_authority(org, everywhere):
-                    yield line
-        working = [org for org in everywhere if org.due]
-        await gather_all(enrol_identities(org, org.due) for org in working)
-        for org in working:
-            for identity in org.due:
-                if identity.role in {"administrator", "user"}:
-                    stop_signal.check()
-                    yield await _renew_person(org, identity)
-            await tell_nodes_of_administrator(org)
-        async with aclosing(replace_due_nodes(everywhere, stop_signal)) as reports:
-            async for line in reports:
-                yield line
-        for org in () if wanted.new_keys else everywhere:
-            await mark_run_finished(org)
-        await update_expiry_alerts(network, clusters)
 
 
-def _refuse_keys_without_users(network: Network, wanted: RenewalScope) -> None:
+@asynccontextmanager
+async def _connect_own_clusters(network: Network, kubeconfig: str | None) -> AsyncIterator[dict[str, Access]]:
+    clusters = await connect_all(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
+    try:
+        yield clusters
+    finally:
+        await close_connections(clusters.values())
+
+
+async def _renew_with_cas(
+    proposal: RenewalProposal, clusters: Mapping[str, Access], stop_signal: StopSignal, wanted: RenewalScope
+) -> AsyncGenerator[Renewal, None]:
+    everywhere = [OrganizationRenewal.begin(org, clusters) for org in proposal.organizations]
+    if wanted.new_keys:
+        for org in everywhere:
+            stop_signal.check()
+            for line in await _replace_due_keys(org):
+                yield line
+    for org in everywhere:
+        if org.ca_due:
+            stop_signal.check()
+            async for line in _renew_expired_admins(org):
+                yield line
+            async for line in renew_authority(org, everywhere):
+                yield line
+    working = [org for org in everywhere if org.due]
+    await gather_all(enrol_identities(org, org.due) for org in working)
+    for org in working:
+        for identity in org.due:
+            if identity.role in {"administrator", "user"}:
+                stop_signal.check()
+                yield await _renew_person(org, identity)
+        await tell_nodes_of_administrator(org)
+    async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
+        async for line in reports:
+            yield line
+    for org in () if wanted.new_keys else everywhere:
+        await mark_run_finished(org)
+    await update_expiry_alerts(proposal.network, clusters)
+
+
+def _has_certificates(network: Network, wanted: RenewalScope) -> bool:
+    """Raises BevelError if new keys are wanted for a platform without users."""
     record = platform(network.platform.type)
     if wanted.new_keys and record.renewal() is None:
         raise BevelError(Code.USAGE, f"A network of {record.title} has no users whose keys bevel-tui can replace.")
+    return record.certificates() is not None
 
 
 async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
@@ -115,7 +131,9 @@ async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
     if org.due:
         await revoke(org, await read_record(org), [user.name for user in org.due])
     users, org.due = org.due, ()
-    return [org.say("renewed", user, "it has new keys, and all its earlier certificates are revoked") for user in users]
+    return [
+        org.report("renewed", user, "it has new keys, and all its earlier certificates are revoked") for user in users
+    ]
 
 
 async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
@@ -150,4 +168,4 @@ async def _renew_person(org: OrganizationRenewal, identity: Identity) -> Renewal
             raise
         await change_ledger_configuration(org, Change("remove", old=old))
     await remove_old_certificates(org, identity)
-    return org.say("renewed", identity)
+    return org.report("renewed", identity)

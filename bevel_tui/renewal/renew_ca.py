@@ -12,14 +12,8 @@ from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Change
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.certificate_copies import replace_copies
-from bevel_tui.renewal.organization_state import (
-    CA_PERIOD,
-    UNFINISHED,
-    OrganizationRenewal,
-    end_of_validity,
-    renewal_error,
-    reread_secrets,
-)
+from bevel_tui.renewal.decide.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
+from bevel_tui.renewal.organization_state import OrganizationRenewal, reread_secrets
 from bevel_tui.renewal.renew_in_ledger import change_ledger_configuration
 from bevel_tui.renewal.replace_nodes import replace_pod
 from bevel_tui.renewal.secret_data import encode_certificate, patch_secret, patch_secret_and_vault
@@ -36,7 +30,7 @@ async def renew_authority(
     """
     platform_renewal, data = org.own, "tls.crt"
     if org.known.ca_before is None:
-        if end_of_validity(org.known.ca) < time.time():
+        if read_expiry(org.known.ca) < time.time():
             reason = "has expired, so its nodes can no longer connect. Renewing the CA requires a working ledger."
             raise renewal_error(f"The CA certificate of {org.organization.name} {reason}")
         old, period = org.known.ca, org.ca_period or lifetime(org.known.ca)
@@ -51,16 +45,16 @@ async def renew_authority(
         )
         org.known, org.ca_renewed = replace(org.known, ca=new, ca_before=old), True
     old, new = org.known.ca_before or b"", org.known.ca
-    yield org.say_ca("enrolled")
+    yield org.report_ca("enrolled")
     places = await change_ledger_configuration(org, Change("replace", old=old, new=new))
-    yield org.say_ca("published", ", ".join(places))
+    yield org.report_ca("published", ", ".join(places))
     await replace_pod(org.access, org.namespace, platform_renewal.authority_workload(org.network, org.organization))
     from_git: list[str] = []
     for copy_holder in everywhere:
         from_git += await replace_copies(copy_holder.access, copy_holder.namespace, ("ConfigMap",), old, new)
     await patch_secret_and_vault(org, platform_renewal.CA_SECRET, {data + BEFORE: None})
     await reread_secrets(org)
-    yield org.say_ca("renewed", f"also replace its certificate in Git: {', '.join(from_git)}" if from_git else "")
+    yield org.report_ca("renewed", f"also replace its certificate in Git: {', '.join(from_git)}" if from_git else "")
 
 
 async def mark_run_finished(org: OrganizationRenewal) -> None:

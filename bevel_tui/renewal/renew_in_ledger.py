@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.renewal_records import Change
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.signatures import find_job_settings
 
 

@@ -15,8 +15,9 @@ from bevel_tui.platforms.common.renewal.renewal_records import Identity, Node, p
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.renewal import Renewal
+from bevel_tui.renewal.decide.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.renewal.enrolment import run_renewal_job
-from bevel_tui.renewal.organization_state import REMEDY, OrganizationRenewal, end_of_validity, renewal_error
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.secret_data import remove_old_certificates, restore_old_certificates, write_new_certificates
 
 #: timeout in seconds until a replaced pod is ready
@@ -28,7 +29,7 @@ _READY_AFTER_OUTAGE = 90.0
 async def replace_node(org: OrganizationRenewal, one: Identity, remark: str = "") -> AsyncGenerator[Renewal, None]:
     """Renew one node. If it fails, restore the old certificates, unless they have expired, and raise BevelError."""
     await write_new_certificates(org, one)
-    yield org.say("enrolled", one, remark)
+    yield org.report("enrolled", one, remark)
     seconds = _READY_AFTER_OUTAGE if one.name in org.down else None
     try:
         await replace_pod(org.access, org.namespace, org.own.workload(one), seconds)
@@ -40,15 +41,15 @@ async def replace_node(org: OrganizationRenewal, one: Identity, remark: str = ""
             ],
         )
     except BevelError as error:
-        if min(end_of_validity(entry.before or entry.pem) for entry in one.held) > time.time():
+        if min(read_expiry(entry.before or entry.pem) for entry in one.held) > time.time():
             await restore_old_certificates(org, one)
             with contextlib.suppress(BevelError):  # the failure may have other causes than the certificates
                 await replace_pod(org.access, org.namespace, org.own.workload(one), seconds)
-            yield org.say("restored", one, error.message)
+            yield org.report("restored", one, error.message)
         raise
     org.down.discard(one.name)
     await remove_old_certificates(org, one)
-    yield org.say("renewed", one)
+    yield org.report("renewed", one)
 
 
 async def require_working_orderers(org: OrganizationRenewal) -> None:

@@ -23,65 +23,26 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     Withdrawal,
 )
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
-from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
+from bevel_tui.renewal.decide.user_states import (
+    RevocationRecord,
+    find_users,
+    list_deviations,
+    list_own_identities,
+    list_unfinished,
+    refuse_own,
+)
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error, reread_secrets
-from bevel_tui.renewal.revocation_record import RevocationRecord, publish_lists
+from bevel_tui.renewal.organization_state import OrganizationRenewal, reread_secrets
+from bevel_tui.renewal.revocation_record import publish_lists
 from bevel_tui.renewal.secret_data import patch_secret
 from bevel_tui.renewal.signatures import find_job_settings, sign_with_ca
 from bevel_tui.renewal.user_keys import replace_keys, replace_passwords
 
-
-def find_users(org: OrganizationRenewal) -> dict[str, Identity]:
-    """The users in the Secrets that a preset has enrolled, by name. An adopted organization has none."""
-    users = org.known.of("user") if org.organization.state == "new" else ()
-    return {user.name: user for user in users if user.enrolment == org.own.name_user(user.name, org.namespace)}
-
-
-def list_unfinished(org: OrganizationRenewal, record: RevocationRecord) -> set[str]:
-    """The users who need no further consent: a run has begun to revoke them, or their Secrets have a revoked certificate.
-    These have returned to the preset, or come from an older backup."""
-    wanted, revoked = org.own.list_users(org.organization), record.serials
-    return {
-        name
-        for name, user in find_users(org).items()
-        if (name in wanted if user.state == REVOKED else user.state == REVOKING or bool(user.serials & revoked))
-    }
-
-
-def list_deviations(org: OrganizationRenewal) -> dict[str, str]:
-    """The users whose certificates the preset does not describe, each with the difference."""
-    wanted, deviations = org.own.list_users(org.organization), {}
-    for name, user in find_users(org).items():
-        if user.state == REVOKED:
-            continue
-        if name not in wanted:
-            deviations[name] = "has left the preset, and keeps access without a revocation"
-        elif (attributes := org.own.read_attributes(user)) != wanted[name]:
-            listed = ", ".join(f"{key}={value}" for key, value in attributes.items())
-            deviations[name] = f"has a certificate with other attributes than in the preset ({listed or 'none'})"
-    return deviations
-
-
-def _list_own(org: OrganizationRenewal) -> list[Identity]:
-    """The identities of the preset. Removed nodes and users can still have Secrets."""
-    names = {*org.own.list_users(org.organization), *(one.name for one in releases(org.network, org.organization))}
-    return [one for one in org.known.all if one.name in names or one.role == "administrator"]
-
-
-def refuse_own(org: OrganizationRenewal, identities: Collection[str], serials: Collection[int]) -> None:
-    """Raises BevelError(USAGE) if a supposed stranger is one of the organization's own identities."""
-    own_names = [one.enrolment for one in _list_own(org) if one.enrolment in identities or one.serials & {*serials}]
-    own_names += {org.own.ca_admin_name(org.organization)} & {*identities}
-    if own_names:
-        raise BevelError(
-            Code.USAGE,
-            f"{', '.join(own_names)} belongs to {org.organization.name} itself, and cannot be revoked in this way.",
-            remedy="Omit that consent. To revoke a user, remove it from the preset, or run: bevel-tui renew --new-key USER",
-        )
+__all__ = ["find_users", "list_deviations", "list_unfinished", "refuse_own", "remember_serials", "revoke"]
 
 
 async def revoke(
@@ -130,7 +91,7 @@ async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: Withdrawal) -> set
         raise renewal_error(f"The CA of {org.organization.name} did not revoke the certificates.", *refusals)
     issued = [x509.load_der_x509_certificate(base64.b64decode(text)) for kind, text in reports if kind == "issued"]
     # the ledger's configuration names earlier certificates of these keys, and would refuse a list with them for ever
-    needed = [entry.parsed.public_key() for one in _list_own(org) if one.role != "user" for entry in one.held]
+    needed = [entry.parsed.public_key() for one in list_own_identities(org) if one.role != "user" for entry in one.held]
     return {certificate.serial_number for certificate in issued if certificate.public_key() not in needed}
 
 

@@ -7,50 +7,28 @@ finds in a channel. A record from an older backup therefore withdraws no revocat
 from __future__ import annotations
 
 import json
-from dataclasses import dataclass, field
+from functools import partial
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.labels import network_labels
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ref_of
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, Change
-from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
 from bevel_tui.records.restricted_job import read_reports
-from bevel_tui.records.steps import ObjectRef
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
+from bevel_tui.renewal.decide.user_states import RevocationRecord, find_record, is_published
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.renew_in_ledger import run_ledger_job
 
 #: one to collect the lists, one to spread them, and one because a pod can mount an outdated ConfigMap
 _ROUNDS = 3
 
-
-@dataclass(slots=True)
-class RevocationRecord:
-    """`lists` are PEM in Base64, and `identities` are names at the CA that have no valid certificate.
-
-    `channels` are known to have all lists. None: the organization has no record.
-    """
-
-    lists: set[str] = field(default_factory=set)
-    identities: set[str] = field(default_factory=set)
-    channels: set[str] | None = None
-
-    @property
-    def serials(self) -> set[int]:
-        """The revoked serial numbers."""
-        return read_serials(self.lists)
+__all__ = ["RevocationRecord", "is_published", "publish_lists", "read_record", "write_record"]
 
 
 async def read_record(org: OrganizationRenewal) -> RevocationRecord:
-    """Raises ApiError."""
-    config_map = await org.access.client.get(ObjectRef("v1", "ConfigMap", REVOCATIONS, org.namespace))
-    if config_map is None:
-        return RevocationRecord()
-    data = config_map.get("data") or {}
-    return RevocationRecord(
-        set(json.loads(data.get(LISTS_KEY, "[]"))),
-        set(data.get(IDENTITIES_KEY, "").splitlines()),
-        set(data.get("channels", "").split()),
-    )
+    """The record as it is now. Raises BevelError."""
+    return await evaluate_in(org.access, partial(find_record, org))
 
 
 async def write_record(org: OrganizationRenewal, record: RevocationRecord) -> None:
@@ -64,11 +42,6 @@ async def write_record(org: OrganizationRenewal, record: RevocationRecord) -> No
     config_map = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
     if not await create_missing(org.access.client, config_map):
         await org.access.client.patch(ref_of(config_map), {"data": data})
-
-
-def is_published(org: OrganizationRenewal, record: RevocationRecord) -> bool:
-    """Whether no channel of the organization is known to need a look."""
-    return record.channels in (None, set(org.own.changeable_channels(org.network, org.organization)))
 
 
 async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> None:

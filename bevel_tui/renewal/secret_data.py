@@ -10,7 +10,8 @@ from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.kube.client import ApiError
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Identity, parse_certificate
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.vault import write_to_vault
 
 

@@ -7,17 +7,15 @@ read them at their start are replaced, one at a time.
 from __future__ import annotations
 
 import base64
-from collections.abc import AsyncGenerator, Iterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
-from bevel_tui.clusters.connect_clusters import close_connections
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
-from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.operation import StopSignal, evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import with_certificate
@@ -25,11 +23,10 @@ from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertific
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, parse_certificate, subject_values
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal.certificate_readers import replace_readers
-from bevel_tui.renewal.certificate_secrets import CertificateSecret, find_due_secrets
-from bevel_tui.renewal.due_certificates import RenewalScope
+from bevel_tui.renewal.decide.certificate_secrets import CertificateSecret
+from bevel_tui.renewal.decide.decide_renewal import RenewalProposal
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.renewal.organization_state import renewal_error
-from bevel_tui.renewal.renewal_lock import hold_renewal_leases
 from bevel_tui.renewal.secret_data import encode_certificate, patch_secret
 from bevel_tui.renewal.signatures import sign_certificates
 from bevel_tui.renewal.vault import replace_in_vault
@@ -38,65 +35,40 @@ from bevel_tui.renewal.vault import replace_in_vault
 _NAME = 64
 
 
-async def find_due_renewals(
-    network: Network, wanted: RenewalScope, clusters: Mapping[str, Access]
-) -> tuple[Renewal, ...]:
-    """The renewals that `renew` would make. Changes nothing. Raises BevelError."""
-    try:
-        return tuple(_report_planned(*await find_due_secrets(network, wanted, clusters)))
-    finally:
-        await close_connections(clusters.values())
-
-
 async def renew(
-    network: Network, wanted: RenewalScope, clusters: Mapping[str, Access], cancel: Cancellation | None
+    proposal: RenewalProposal, clusters: Mapping[str, Access], stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew the certificates that `find_due_renewals` lists. Renewals that an earlier run began are finished first. Raises
-    BevelError."""
-    async with hold_renewal_leases(network.name, clusters, cancel) as stop_signal:
-        due_secrets, unrenewable_reports = await find_due_secrets(network, wanted, clusters)
-        for line in _report_planned(due_secrets, unrenewable_reports):
+    """Renew the proposal's Secrets. The caller holds the Leases. Raises BevelError."""
+    renewed_secrets = []
+    for tls_secret in proposal.secrets:
+        stop_signal.check()
+        renewed_secrets.append(await _write_new_certificate(clusters[tls_secret.cluster], proposal.network, tls_secret))
+        yield renewed_secrets[-1].report("enrolled")
+    async with aclosing(replace_readers(proposal, clusters, renewed_secrets, stop_signal)) as reports:
+        async for line in reports:
             yield line
-        renewed_secrets = []
-        for tls_secret in due_secrets:
-            stop_signal.check()
-            renewed_secrets.append(await _write_new_certificate(network, tls_secret))
-            yield renewed_secrets[-1].say("enrolled")
-        async with aclosing(replace_readers(network, clusters, renewed_secrets, stop_signal)) as reports:
-            async for line in reports:
-                yield line
-        for tls_secret in renewed_secrets:
-            await _check_shown_certificate(network, tls_secret)
-            await patch_secret(tls_secret.access, tls_secret.ref, {key + BEFORE: None for key in tls_secret.before})
-            yield tls_secret.say("renewed")
+    for tls_secret in renewed_secrets:
+        access = clusters[tls_secret.cluster]
+        await _check_shown_certificate(access, proposal.network, tls_secret)
+        await patch_secret(access, tls_secret.ref, {key + BEFORE: None for key in tls_secret.before})
+        yield tls_secret.report("renewed")
 
 
-def _report_planned(
-    due_secrets: Sequence[CertificateSecret], unrenewable_reports: Sequence[Renewal]
-) -> Iterator[Renewal]:
-    for tls_secret in due_secrets:
-        lacks = (
-            f"it does not contain {', '.join(tls_secret.lacks)}, so clients reject the server"
-            if tls_secret.lacks
-            else ""
-        )
-        yield tls_secret.say("due", "resuming an interrupted renewal" if tls_secret.before else lacks)
-    yield from unrenewable_reports
-
-
-async def _write_new_certificate(network: Network, tls_secret: CertificateSecret) -> CertificateSecret:
+async def _write_new_certificate(access: Access, network: Network, tls_secret: CertificateSecret) -> CertificateSecret:
     """Write a new certificate into the Secret, unless an earlier run has done it, and then into Vault. Raises
     BevelError."""
     if not tls_secret.before:
-        new = (await _sign_longer_certificate(network, tls_secret)).strip()
-        values = await _read_certificate_entries(tls_secret)
+        new = (await _sign_longer_certificate(access, network, tls_secret)).strip()
+        secret = await evaluate_in(access, lambda running: running.get(access.name, tls_secret.ref))
+        data = (secret or {}).get("data") or {}  # an entry can contain the private key beside the certificate
+        values = {key: base64.b64decode(data[key]) for key in tls_secret.own.places if key in data}
         changes = {key: encode_certificate(with_certificate(value, new)) for key, value in values.items()}
         old_entries = {key + BEFORE: encode_certificate(pem) for key, pem in tls_secret.now.items()}
-        await patch_secret(tls_secret.access, tls_secret.ref, changes | old_entries)
+        await patch_secret(access, tls_secret.ref, changes | old_entries)
         tls_secret = replace(tls_secret, now=dict.fromkeys(tls_secret.now, new), before=tls_secret.now)
     if network.vault is not None:  # after the Secret, because the next run finds there what it has to replace in Vault
         await replace_in_vault(
-            tls_secret.access,
+            access,
             network,
             str(tls_secret.ref.namespace),
             tls_secret.own.vault,
@@ -105,21 +77,7 @@ async def _write_new_certificate(network: Network, tls_secret: CertificateSecret
     return tls_secret
 
 
-async def _read_certificate_entries(tls_secret: CertificateSecret) -> dict[str, bytes]:
-    """The entries with certificates. One of them can contain the private key, too."""
-    try:
-        secret = await tls_secret.access.client.get(tls_secret.ref)
-    except ApiError as error:
-        raise renewal_error(
-            f"Secret {tls_secret.ref.namespace}/{tls_secret.ref.name} cannot be read: {error.message}"
-        ) from None
-    data = (secret or {}).pop("data", None) or {}
-    entries = {key: base64.b64decode(data[key]) for key in tls_secret.own.places if key in data}
-    data.clear()
-    return entries
-
-
-async def _sign_longer_certificate(network: Network, tls_secret: CertificateSecret) -> bytes:
+async def _sign_longer_certificate(access: Access, network: Network, tls_secret: CertificateSecret) -> bytes:
     current_time = datetime.now(UTC).replace(microsecond=0)
     begins = current_time - timedelta(minutes=5)  # clocks differ
     longer_certificate = LongerCertificate(
@@ -132,7 +90,7 @@ async def _sign_longer_certificate(network: Network, tls_secret: CertificateSecr
     whose = f"in Secret {tls_secret.ref.namespace}/{tls_secret.ref.name}"
     return (
         await sign_certificates(
-            tls_secret.access,
+            access,
             network,
             tls_secret.ref,
             [longer_certificate],
@@ -153,7 +111,7 @@ def _make_common_name(pem: bytes, current_time: datetime) -> str:
     return host[: _NAME - len(day)] + day
 
 
-async def _check_shown_certificate(network: Network, tls_secret: CertificateSecret) -> None:
+async def _check_shown_certificate(access: Access, network: Network, tls_secret: CertificateSecret) -> None:
     """Check that the server shows its new certificate, if it can be asked. Raises BevelError."""
     from cryptography.hazmat.primitives import hashes
 
@@ -168,7 +126,7 @@ async def _check_shown_certificate(network: Network, tls_secret: CertificateSecr
         fingerprint=parse_certificate(tls_secret.pem).fingerprint(hashes.SHA256()).hex(),
         pod={},
     )
-    reason = wait_for_certificate_job.read_refusal(await read_job_result(tls_secret.access, network, job))
+    reason = wait_for_certificate_job.read_refusal(await read_job_result(access, network, job))
     if reason is not None:
         raise renewal_error(
             f"{tls_secret.own.shown_at} in namespace {tls_secret.ref.namespace} does not work with its new certificate: {reason}"

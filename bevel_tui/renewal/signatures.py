@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
-from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal.decide.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
+from bevel_tui.renewal.organization_state import OrganizationRenewal
 
 
 async def sign_certificates(
@@ -59,7 +62,7 @@ async def find_job_settings(org: OrganizationRenewal) -> tuple[str, dict[str, An
 
     It is that of the nodes' init container, unless the platform has one for bevel-tui's pods.
     """
-    container, spec = await preparing_container(org)
+    container, spec = await read_preparing_container(org)
     has_own_image = org.network.platform.choose_probe_image(org.network) is not None
     return org.network.probe_image if has_own_image else str(container["image"]), select_scheduling(spec)
 
@@ -70,15 +73,6 @@ def select_scheduling(spec: Object, *more: str) -> dict[str, Any]:
     return {key: spec[key] for key in setting_names if spec.get(key)}
 
 
-async def preparing_container(org: OrganizationRenewal) -> tuple[dict[str, Any], dict[str, Any]]:
-    """The init container in which a node of the organization gets its certificates, and its pod's spec. Raises
-    BevelError."""
-    for identity in org.known.of("orderer", "peer"):
-        stateful_set = await org.access.client.get(
-            ObjectRef("apps/v1", "StatefulSet", org.own.workload(identity), org.namespace)
-        )
-        spec = dict(get_pod_spec(stateful_set or {}))
-        for container in spec.get("initContainers") or ():
-            if container.get("name") == org.own.PREPARES:
-                return container, spec
-    raise renewal_error(f"Namespace {org.namespace} has no node that belongs to {org.organization.name}.")
+async def read_preparing_container(org: OrganizationRenewal) -> tuple[Object, Object]:
+    """`find_preparing_container` for the nodes as they are now. Raises BevelError."""
+    return await evaluate_in(org.access, partial(find_preparing_container, org))

@@ -11,8 +11,10 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, HeldCertificate, Identity
 from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
+from bevel_tui.records.objects import get_name
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.enrolment import enrol_identities
 from bevel_tui.renewal.organization_state import OrganizationRenewal
@@ -25,9 +27,10 @@ _NEXT = ".next"
 
 async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> None:
     """Store new passwords, unless the organization is open. Raises BevelError and ApiError."""
+    present = await evaluate_in(org.access, lambda running: running.namespace(org.access.name, org.namespace).secrets)
     for user in users:
         secret, key = org.own.locate_password(org.own.name_user(user, org.namespace))
-        if await org.access.client.get(ObjectRef("v1", "Secret", secret, org.namespace)) is not None:
+        if secret in map(get_name, present):
             await _store_values(org, secret, {key: f"p{secrets.token_hex(16)}".encode()})
 
 

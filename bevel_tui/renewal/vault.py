@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.labels import network_labels
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.renewal import vault_job
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
-from bevel_tui.renewal.organization_state import OrganizationRenewal, renewal_error
-from bevel_tui.renewal.signatures import preparing_container, select_scheduling
+from bevel_tui.renewal.organization_state import OrganizationRenewal
+from bevel_tui.renewal.signatures import read_preparing_container, select_scheduling
 
 
 async def write_to_vault(org: OrganizationRenewal, changes: Mapping[str, Mapping[str, str | None]]) -> None:
@@ -34,7 +37,7 @@ async def set_vault_entries(
     """Write `values`, by Secret and key, into Vault if there is one. They may refer to `secrets`. Raises BevelError."""
     if org.network.vault is None or not values:
         return
-    container, spec = await preparing_container(org)
+    container, spec = await read_preparing_container(org)
     entries = org.own.vault_entries(org.known, values)
     tasks = [vault_job.setting_task(path, data) for path, data in entries.items()]
     await _run_vault_job(org.access, org.network, org.namespace, tasks, container, spec, secrets)
@@ -45,7 +48,7 @@ async def replace_in_vault(
 ) -> None:
     """Replace certificates (old and new PEM) in an entry of Vault. `path` is below the organization's prefix. Can be
     repeated. Raises BevelError."""
-    container, spec = await _find_vault_reader(access, namespace)
+    container, spec = await evaluate_in(access, partial(_find_vault_reader, access.name, namespace))
     await _run_vault_job(access, network, namespace, [vault_job.replacing_task(path, pairs)], container, spec)
 
 
@@ -76,14 +79,10 @@ async def _run_vault_job(
         raise renewal_error(f"Vault did not accept the new certificates for namespace {namespace}.", *refused)
 
 
-async def _find_vault_reader(access: Access, namespace: str) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
+def _find_vault_reader(cluster: str, namespace: str, running: Running) -> tuple[Mapping[str, Any], Mapping[str, Any]]:
     """A container of the namespace that reads from Vault, and its pod's spec. Raises BevelError."""
     for api, kind in (("batch/v1", "Job"), ("apps/v1", "StatefulSet")):
-        try:
-            workloads = await access.client.list(api, kind, namespace)
-        except ApiError as error:
-            raise renewal_error(f"{kind}s in namespace {namespace} cannot be read: {error.message}") from None
-        for workload in workloads:
+        for workload in running.list(cluster, api, kind, namespace):
             spec = workload["spec"]["template"]["spec"]
             for container in (*(spec.get("initContainers") or ()), *spec["containers"]):
                 if set(vault_job.ENVIRONMENT) <= _read_environment(container).keys():

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.backup.completeness import describe_gaps, missing_objects, produced_objects
-from bevel_tui.backup.completeness import plan_steps as steps_of
+from bevel_tui.backup.decide.completeness import describe_gaps, missing_objects, produced_objects
+from bevel_tui.backup.decide.completeness import plan_steps as steps_of
 from bevel_tui.backup.encrypted_backup_file import Backup, Volume
 
 

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.backup.decide.storage_classes import settings_for
 from bevel_tui.backup.encrypted_backup_file import Volume
-from bevel_tui.backup.storage_classes import settings_for
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.records.network import Storage
 

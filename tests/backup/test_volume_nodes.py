@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.backup.volume_nodes import list_volume_nodes
+from bevel_tui.backup.decide.volume_nodes import list_volume_nodes
 
 
 def deployment(name: str, *volumes: dict[str, Any]) -> dict[str, Any]:

@@ -5,11 +5,11 @@ from types import SimpleNamespace
 
 import pytest
 
+from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.platforms.common.renewal.renewal_records import Identity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.renewal import node_replacements
-from bevel_tui.renewal.renewal_lock import StopSignal
 
 
 def make_lane(name):

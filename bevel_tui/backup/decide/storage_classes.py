@@ -9,20 +9,16 @@ provides the volumes, and is deleted when they are bound.
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from bevel_tui.backup.encrypted_backup_file import Volume
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
-from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.kube.client import ApiError, ref_of
+from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Storage
-from bevel_tui.records.objects import MutableObject, get_annotations, get_labels
+from bevel_tui.records.objects import Object, get_annotations, get_labels
 
 _VERSION = "storage.k8s.io/v1"
 #: label of a temporary class
@@ -31,19 +27,17 @@ _TEMPORARY = "bevel-tui.dev/restore"
 _SETTINGS = ("provisioner", "parameters", "allowedTopologies", "mountOptions", "volumeBindingMode")
 
 
-async def assign_cluster_classes(
-    client: Cluster, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
+def assign_cluster_classes(
+    running: Running, cluster: str, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
 ) -> list[Volume]:
-    """The volumes with a class that this cluster has, except those with the class of their release. Changes nothing.
+    """The volumes with a class that this cluster has, except those with the class of their release.
 
     The first that exists is used: `chosen`, the volume's own class, the preset's class, the default class, any class with
-    the driver of a snapshot. Raises BevelError(usage) if the cluster has no suitable class, and ApiError.
+    the driver of a snapshot. Raises BevelError(usage) if the cluster has no suitable class.
     """
     try:
-        classes = _order_classes(await client.list(_VERSION, "StorageClass"))
-    except ApiError as error:
-        if error.status != 403:
-            raise
+        classes = _order_classes(running.list(cluster, _VERSION, "StorageClass"))
+    except Forbidden:
         return [_with_class(volume, chosen) if chosen else volume for volume in volumes]
     assigned = []
     for volume in volumes:
@@ -58,7 +52,7 @@ async def assign_cluster_classes(
         names = [chosen] if chosen else [own_name, storage.class_name if storage else None, *others]
         name = next((name for name in names if name and _find_class(usable, name=name)), None)
         if name is None:
-            message = f"The cluster in context {client.context!r} has no StorageClass {names[0]} for {volume.name}."
+            message = f"The cluster in context {running.clusters[cluster].context!r} has no StorageClass {names[0]} for {volume.name}."
             raise _unsuitable_class_error(message, usable)
         assigned.append(_with_class(volume, name))
     return assigned
@@ -73,38 +67,38 @@ def _with_class(volume: Volume, name: str) -> Volume:
     return replace(volume, claim={**volume.claim, "spec": {**volume.claim["spec"], "storageClassName": name}})
 
 
-def _order_classes(classes: Iterable[MutableObject]) -> list[MutableObject]:
+def _order_classes(classes: Iterable[Object]) -> list[Object]:
     """The default classes first, and the newest first among equals, because Kubernetes uses the newest default class."""
     by_age = sorted(classes, key=lambda item: str(item["metadata"].get("creationTimestamp") or ""), reverse=True)
     return sorted(by_age, key=lambda item: not _is_default(item))
 
 
-async def temporary_classes(
-    client: Cluster, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
-) -> list[MutableObject]:
-    """The classes that the cluster lacks for these volumes. Changes nothing.
+def list_temporary_classes(
+    running: Running, cluster: str, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
+) -> list[Object]:
+    """The classes that the cluster lacks for these volumes.
 
     `storage` are the preset's settings, and `chosen` is the class of the cluster that the user names for new volumes.
-    Raises BevelError(usage) if the cluster has no suitable class, and ApiError.
+    Raises BevelError(usage) if the cluster has no suitable class.
     """
     volumes = [volume for volume in volumes if _has_release_class(volume)]
     if not volumes:
         return []
-    present = await client.list(_VERSION, "StorageClass")
+    present = running.list(cluster, _VERSION, "StorageClass")
     lasting = [item for item in present if _TEMPORARY not in get_labels(item)]
     names = {item["metadata"]["name"] for item in lasting}
     if chosen is not None and chosen not in names:
         raise _unsuitable_class_error(
-            f"The cluster in context {client.context!r} has no StorageClass {chosen}.", lasting
+            f"The cluster in context {running.clusters[cluster].context!r} has no StorageClass {chosen}.", lasting
         )
-    temporary: dict[str, MutableObject] = {}
+    temporary: dict[str, Object] = {}
     for volume in volumes:
         name = str(volume.claim["spec"].get("storageClassName") or "")
         if name and name not in names and name not in temporary:
             settings = settings_for(volume, storage, lasting, chosen)
             if settings is None:
                 raise _unsuitable_class_error(
-                    f"The cluster in context {client.context!r} has no default StorageClass for volume {volume.name}.",
+                    f"The cluster in context {running.clusters[cluster].context!r} has no default StorageClass for volume {volume.name}.",
                     lasting,
                 )
             meta = {"name": name, "labels": {_TEMPORARY: "unfinished"}}
@@ -112,21 +106,9 @@ async def temporary_classes(
     return list(temporary.values())
 
 
-@asynccontextmanager
-async def provide_classes(client: Cluster, classes: Sequence[MutableObject]) -> AsyncIterator[None]:
-    """Create temporary classes, and delete them when the volumes are bound. After an error they stay for the next
-    restore. Raises ApiError."""
-    for storage_class in classes:
-        await create_missing(client, storage_class)
-    yield
-    for storage_class in classes:
-        with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
-            await client.delete(ref_of(storage_class))
-
-
 def settings_for(
-    volume: Volume, storage: Storage | None, classes: Sequence[MutableObject], chosen: str | None
-) -> MutableObject | None:
+    volume: Volume, storage: Storage | None, classes: Sequence[Object], chosen: str | None
+) -> Object | None:
     """The settings for a new volume. None if the cluster has no suitable class.
 
     The first that exists is used: the class that the user names; for a snapshot, a class with its driver; the class or
@@ -154,9 +136,7 @@ def settings_for(
     return None if source is None else {**_select_settings(source), **reclaim_policy}
 
 
-def _find_class(
-    classes: Iterable[MutableObject], *, name: str | None = None, provisioner: str | None = None
-) -> MutableObject | None:
+def _find_class(classes: Iterable[Object], *, name: str | None = None, provisioner: str | None = None) -> Object | None:
     for storage_class in classes:
         if storage_class["metadata"]["name"] == name or storage_class.get("provisioner") == provisioner:
             return storage_class
@@ -167,10 +147,10 @@ def _is_default(storage_class: Mapping[str, Any]) -> bool:
     return get_annotations(storage_class).get(DEFAULT_CLASS) == "true"
 
 
-def _select_settings(storage_class: Mapping[str, Any]) -> MutableObject:
+def _select_settings(storage_class: Mapping[str, Any]) -> Object:
     return {key: storage_class[key] for key in _SETTINGS if storage_class.get(key)}
 
 
-def _unsuitable_class_error(message: str, classes: Iterable[MutableObject]) -> BevelError:
+def _unsuitable_class_error(message: str, classes: Iterable[Object]) -> BevelError:
     names = ", ".join(sorted(item["metadata"]["name"] for item in classes)) or "no StorageClass"
     return BevelError(Code.USAGE, message, remedy=f"Specify a StorageClass with --storage-class. Available: {names}")

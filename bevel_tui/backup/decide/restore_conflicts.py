@@ -12,12 +12,12 @@ import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
-from bevel_tui.backup.completeness import plan_steps, produced_objects
-from bevel_tui.clusters.labels import HOME
-from bevel_tui.clusters.state.fingerprints import list_password_secrets
+from bevel_tui.backup.decide.completeness import plan_steps, produced_objects
 from bevel_tui.network.model import Network
+from bevel_tui.plan.running.fingerprints import list_password_secrets
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import Object, get_annotations
 
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from bevel_tui.clusters.labels import STOPPED
 from bevel_tui.helm.running_values import FLUX_NAME
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.argocd import application_of
+from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, get_annotations, get_labels, get_name, get_pod_spec
 from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step

@@ -1,0 +1,1 @@
+"""What a renewal does, from the Secrets that `Running` has. Pure."""
