@@ -61,8 +61,8 @@ async def restore(
 
     async with connect_cluster(backup.cluster, context, kubeconfig) as access:
         await _wait_for_deletion(access, backup)
-        rule, readers = partial(decide_restore, backup, allowed), {NodesInFormerCluster: read_former_nodes}
-        decide = partial(evaluate_in, access, rule, backup.network, readers)
+        rule = partial(decide_restore, backup, allowed)
+        decide = partial(evaluate_in, access, rule, backup.network, {NodesInFormerCluster: read_former_nodes})
         if not (await decide()).missing and not backup.vault:
             return 0
         async with hold_network_leases({backup.cluster: access.client}, backup.network, lost=lambda why: None):

@@ -77,7 +77,8 @@ async def delete_snapshots(access: Access, namespace: str, names: Iterable[str])
     for name in names:
         with contextlib.suppress(ApiError, BevelError):
             ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
-            status = get_status(await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref)) or {})
+            snapshot = await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))
+            status = get_status(snapshot or {})
             if content := status.get("boundVolumeSnapshotContentName"):
                 policy = {"spec": {"deletionPolicy": "Delete"}}
                 await access.client.patch(ObjectRef(_VERSION, "VolumeSnapshotContent", str(content)), policy)

@@ -67,7 +67,8 @@ def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
     found = apply_to_each(lambda obj: running.get(backup.cluster, ref_of(obj)), backup.objects)
     history, identity = running.records_in(backup.cluster), _read_identity(backup)
     recorded = _read_recorded_keys(backup, history)
-    missing, effects = [], []
+    missing: list[Object] = []
+    effects = []
     for obj, present in zip(backup.objects, found, strict=True):
         if present is None and not fingerprints.is_replaced(recorded, obj):  # the next deployment generates another one
             missing.append(obj)
