@@ -67,6 +67,7 @@ def command(
         timeout=timeout or RUN_BUDGET,
         journal=not dry_run,
         close=True,
+        left_alone=options.get_left_alone(),
     )
     if dry_run:
         ctx.exit(_print_changes(network, run_options, output))

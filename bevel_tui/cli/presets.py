@@ -60,7 +60,7 @@ def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) ->
 
 
 def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) -> str:
-    from bevel_tui.cli.common.deployed_network import NoNetworkError, find_deployed_network
+    from bevel_tui.cli.common.deployed_network import NoNetworkError, describe_unfinished, find_deployed_network
     from bevel_tui.network.save import dump
 
     try:
@@ -76,4 +76,7 @@ def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfi
         ) from None
     if deployed.found.state == "unrecorded":
         click.echo("note: The clusters store only the first preset of this network.", err=True)
+    if unfinished := describe_unfinished(deployed):
+        click.echo(f"note: {unfinished}", err=True)
+        return f"{dump(deployed.network)}# {unfinished}\n"
     return dump(deployed.network)

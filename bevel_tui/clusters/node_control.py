@@ -25,7 +25,7 @@ from bevel_tui.clusters.node_roles import (
 )
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_name, has_ready_condition
+from bevel_tui.records.objects import Object, get_name, get_namespace, has_ready_condition
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef
 
@@ -75,17 +75,18 @@ async def read_pods(node: NodePods) -> list[Object]:
     return [pod for pod in await node.access.client.list("v1", "Pod", node.namespace) if node.owns(pod)]
 
 
-async def delete_pods(node: NodePods, pods: Sequence[Object] | None = None) -> set[str]:
-    """Delete these pods, or all of the node, so that their controllers replace them. Returns their uids. Raises ApiError."""
-    uids = {get_name(pod): str(pod["metadata"]["uid"]) for pod in (await read_pods(node) if pods is None else pods)}
-    for name, uid in uids.items():
-        await node.access.client.delete(ObjectRef("v1", "Pod", name, node.namespace), uid=uid)
-    return set(uids.values())
+async def delete_pods(access: Access, pods: Sequence[Object]) -> set[str]:
+    """Delete pods, so that their controllers replace them. Returns their uids. Raises ApiError."""
+    for pod in pods:
+        await access.client.delete(
+            ObjectRef("v1", "Pod", get_name(pod), get_namespace(pod)), uid=pod["metadata"]["uid"]
+        )
+    return {str(pod["metadata"]["uid"]) for pod in pods}
 
 
 async def restart_node(node: NodePods, seconds: float = _WORKS) -> None:
     """Replace the node's pods, and wait until the new ones work. Raises BevelError and ApiError."""
-    await wait_until_working(node, seconds, await delete_pods(node))
+    await wait_until_working(node, seconds, await delete_pods(node.access, await read_pods(node)))
 
 
 async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:

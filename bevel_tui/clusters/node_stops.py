@@ -93,6 +93,12 @@ class NodeStops:
         if paused := stop_rule.list_paused_services(services, node):
             yield StopReport("pauses", stop_rule.make_sentence(stop_rule.describe_pause(paused, [node])))
 
+    async def find_objection(self, node: LedgerNode) -> Objection | None:
+        """Why the node may not stop now, for a caller that cannot wait."""
+        services = [service for service in self._services if node in service.quorum.list_nodes()]
+        states, hidden = await self._read_states(node, services)
+        return stop_rule.find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
+
     async def wait_for_removal(self, node: LedgerNode, remaining: Sequence[Service]) -> AsyncIterator[StopReport]:
         """Yield reports until a node may leave for good. `remaining` are the services without it. Raises BevelError."""
         names = {service.name for service in self._services if node in service.quorum.list_nodes()}
@@ -108,6 +114,16 @@ class NodeStops:
     def _is_peer(self, node: LedgerNode) -> bool:
         return find_endorser(self._reader.steps[node.id].chart) is not None
 
+    async def _read_states(
+        self, node: LedgerNode, services: Sequence[Service]
+    ) -> tuple[dict[LedgerNode, State], list[LedgerNode]]:
+        """The states of the services' nodes, and the nodes about which no wait would reveal anything."""
+        nodes = dict.fromkeys((node, *(other for service in services for other in service.quorum.list_nodes())))
+        states = await self._reader.read_states(nodes)
+        unknown = [other for other in nodes if states.get(other, "unknown") == "unknown"]
+        states |= await self._reader.ask_ledger(node, unknown, self._nodes.values())
+        return states, [other for other in nodes if other not in states]
+
     async def _wait(
         self,
         node: LedgerNode,
@@ -115,16 +131,10 @@ class NodeStops:
         find_objection: Callable[[Sequence[Service], LedgerNode, Mapping[LedgerNode, State]], Objection | None],
         check_stop: Callable[[], None],
     ) -> AsyncIterator[StopReport]:
-        nodes = dict.fromkeys((node, *(other for service in services for other in service.quorum.list_nodes())))
         loop = asyncio.get_running_loop()
         deadline, reported_text = loop.time() + PATIENCE, ""
         while True:
-            states = await self._reader.read_states(nodes)
-            states |= await self._reader.ask_ledger(
-                node, [other for other in nodes if states.get(other, "unknown") == "unknown"], self._nodes.values()
-            )
-            # no wait would reveal more about them
-            hidden = [other for other in nodes if other not in states]
+            states, hidden = await self._read_states(node, services)
             objection = find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
             if objection is None:
                 break

@@ -47,6 +47,7 @@ class RunOptions:
     - `transaction` (check): also send a transaction without value, if the platform has one
     - `close` (deploy): also close the organizations that an earlier version has left open to strangers
     - `corrections` (deploy): also upgrade the releases that lack a correction of this version
+    - `left_alone` (deploy): managed organizations that this run does not change
     - `fail_on_exposure`: a check of exposure fails instead of giving a warning
     """
 
@@ -66,6 +67,7 @@ class RunOptions:
     close: bool = False
     corrections: bool = False
     fail_on_exposure: bool = False
+    left_alone: tuple[str, ...] = ()
     helm_per_cluster: int = 8
     helm_processes: int = field(default_factory=_default_helm_processes)
     budgets: Mapping[StepKind, float | None] = field(default_factory=dict)

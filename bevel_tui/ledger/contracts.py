@@ -80,7 +80,7 @@ async def deploy_contract(
     module = _find_module(network, source)
     wanted = add_to_preset(network, source, None)
     has_changed = None if wanted is None else await _deploy_network(wanted, options, cancel, show)
-    async with _open_contracts(wanted or network, options.kubeconfig) as access:
+    async with _open_contracts(wanted or network, options.kubeconfig, changes=True) as access:
         result = await module.deploy(access.network, access, source)
     return result if has_changed is None else replace(result, changed=has_changed)
 
@@ -116,7 +116,7 @@ async def _deploy_network(
 async def invoke_contract(network: Network, call: ContractCall, kubeconfig: str | None) -> ContractResult:
     """Send a transaction and wait until it is committed. Raises BevelError."""
     module = _find_module(network, call)
-    async with _open_contracts(network, kubeconfig) as access:
+    async with _open_contracts(network, kubeconfig, changes=True) as access:
         return await module.invoke(access.network, access, call)
 
 
@@ -173,8 +173,10 @@ def _require_own_organization(network: Network, name: str) -> None:
 
 
 @asynccontextmanager
-async def _open_contracts(network: Network, kubeconfig: str | None) -> AsyncIterator[ClusterLedger]:
-    async with open_ledger(network, kubeconfig, None) as access:
+async def _open_contracts(
+    network: Network, kubeconfig: str | None, *, changes: bool = False
+) -> AsyncIterator[ClusterLedger]:
+    async with open_ledger(network, kubeconfig, None, changes=changes) as access:
         try:
             yield access
         except LedgerUnreadable as refusal:

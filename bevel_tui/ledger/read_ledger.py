@@ -1,6 +1,6 @@
 """Entry points: follow a network's ledger, or open one block or transaction.
 
-Clusters are connected and planned as for `bevel-tui check`, so that networks which others deployed are read, too.
+The plan is that of what runs, so that networks which others deployed are read, too.
 """
 
 from __future__ import annotations
@@ -8,20 +8,18 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing, asynccontextmanager
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
-from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
+from bevel_tui.clusters.operation import Operation
 from bevel_tui.deploy.backends import Backends
-from bevel_tui.deploy.entry_points import run_of
-from bevel_tui.deploy.replan import make_final_plan
 from bevel_tui.kube.client import ApiError
 from bevel_tui.ledger.access import ClusterLedger
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.platforms.common.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.module_protocols import LedgerReader
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
-from bevel_tui.records.steps import CheckStep
 
 
 async def follow_ledger(
@@ -71,24 +69,24 @@ def _describe_refusal(refusal: LedgerUnreadable) -> BevelError:
 
 @asynccontextmanager
 async def open_ledger(
-    network: Network, kubeconfig: str | None, parts: Backends | None, *, pods: bool = True
+    network: Network, kubeconfig: str | None, parts: Backends | None, *, pods: bool = True, changes: bool = False
 ) -> AsyncIterator[ClusterLedger]:
-    """Connect and plan. Raises BevelError, also for what a cluster refuses later."""
-    run = run_of("check", network, None, RunOptions(kubeconfig=kubeconfig, journal=False), None, parts)
+    """Connect, observe and decide. With `changes`, the clusters must be the recorded ones. No Lease is taken, because
+    transactions need no lock, and application developers have no right to one.
+
+    Raises BevelError, also for what a cluster refuses later.
+    """
+    names = {organization.cluster for organization in network.organizations if organization.managed}
+    clusters, errors = await connect_some(network, names, kubeconfig, (parts or Backends()).connect)
     try:
-        managed_clusters = {step.cluster for step in run.plan.steps if isinstance(step, CheckStep) and step.managed}
-        errors = await run.open_usable(managed_clusters)
-        try:
-            await make_final_plan(run)
-        except BevelError as error:
-            # a user who may read no inventories sees the addresses of the preset
-            if error.code is not Code.ACCESS_DENIED and not errors:
-                raise
+        proposal = await Operation(network, clusters, changes=changes).decide(lambda proposal: proposal)
+        if not errors:
+            require_domains(proposal.network, proposal.plan)
         unwanted = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"
         if not pods:
             unwanted = "only a pod in the cluster can read it, and bevel-tui was started with --readonly"
-        yield ClusterLedger(run.network, run.plan, run.clusters, unwanted)
+        yield ClusterLedger(proposal.network, proposal.plan, clusters, unwanted)
     except ApiError as error:
         raise cluster_error(None, error) from None
     finally:
-        await close_connections(run.clusters.values())
+        await close_connections(clusters.values())

@@ -27,7 +27,7 @@ class Action(BaseModel):
 
     `title` is the question for the user, `effect` describes the result, and `command` is the equivalent shell
     command. `kubeconfig` is that of `context`, if only this cluster uses it. `revision` is the revision that Helm
-    applies. `uid` is the observed object: an object that was recreated under
+    applies. `uid` is that of the observed object, or of a release's newest record: an object that was recreated under
     the same name is not changed.
     """
 
@@ -47,6 +47,9 @@ class Action(BaseModel):
     uid: str | None = None
     #: why the ledger cannot spare the node now. bevel-tui then does not perform the action
     objection: str = ""
+    #: the step id of the release whose ready pods restart, and (name, context, kubeconfig) for its network's clusters
+    node: str = ""
+    clusters: tuple[tuple[str, str, str | None], ...] = ()
 
 
 class ActionDone(BaseModel):

@@ -1,30 +1,21 @@
-"""Repairs that the user can start from the dashboard. Each is shown with its command and must be confirmed."""
+"""The repairs that a snapshot offers. Each is shown with its command, and must be confirmed. Pure."""
 
 from __future__ import annotations
 
-import asyncio
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.diagnosis.relations.node_losses import judge_restart
 from bevel_tui.helm.release_records import SECRET_PREFIX
-from bevel_tui.kube.client import ApiError, KubeClient
-from bevel_tui.kube.job_copies import CONTROLLER_LABELS, copy_job
-from bevel_tui.records.actions import Action, ActionDone
+from bevel_tui.kube.job_copies import CONTROLLER_LABELS
+from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.records.actions import Action
 from bevel_tui.records.argocd import application_of
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec
+from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec, has_ready_condition
 from bevel_tui.records.shell import helm, kubectl, quoted
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
-from bevel_tui.records.steps import ObjectRef
-from bevel_tui.watch.watch_one_cluster import Connect
+from bevel_tui.watch.perform_repair import perform as perform  # noqa: PLC0414 - until api.act imports it there
 
-if TYPE_CHECKING:
-    from bevel_tui.helm.driver import Outcome
-
-#: timeout in seconds for the deletion of an object
-_GONE = 60.0
 #: jq filter that removes the controller's labels and the selector, which the API server only accepts if it created it itself
 _JQ_FILTER = (
     "del(.spec.selector,.spec.template.metadata.labels[" + ",".join(f'"{label}"' for label in CONTROLLER_LABELS) + "])"
@@ -97,7 +88,27 @@ def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
     else:
         return action
     effect = restart.objection or f"{action.effect} {restart.pause}".rstrip()
-    return action.model_copy(update={"effect": effect, "objection": restart.objection})
+    return action.model_copy(
+        update={"effect": effect, "objection": restart.objection, **_locate_node(snapshot, action)}
+    )
+
+
+def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, Any]:
+    """The fields by which the rule is applied again when the action runs. Empty if it restarts nothing that is ready."""
+    cluster, release = snapshot.cluster(action.cluster), action.name
+    network = next((n for n in snapshot.networks if action.namespace in n.namespaces.get(action.cluster, ())), None)
+    if cluster is None or network is None:
+        return {}
+    if action.kind == "restart-pod":
+        if not has_ready_condition(cluster.find("Pod", action.namespace, action.name) or {}):
+            return {}
+        release = _release_of(snapshot, cluster, "Pod", action.namespace, action.name) or ""
+    seen = [each for each in snapshot.clusters if each.cluster in network.clusters]
+    return {
+        "node": release_id(action.cluster, str(action.namespace), release),
+        "network": network.name,
+        "clusters": tuple((each.cluster, each.context or each.cluster, each.kubeconfig or None) for each in seen),
+    }
 
 
 class _Tools:
@@ -203,6 +214,10 @@ def _release_actions(
                 command=_rollback_command(tools.helm, str(namespace), release_state.name, revision),
                 name=release_state.name,
                 revision=revision,
+                uid=_uid_of(
+                    cluster_snapshot.find("Secret", namespace, f"{SECRET_PREFIX}{release}.v{release_state.revision}")
+                    or {}
+                ),
                 network=network,
                 **common,
             )
@@ -244,117 +259,6 @@ def _last_good(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> int:
         ):
             revisions.append(int(labels["version"]))
     return max(revisions)
-
-
-async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> ActionDone:
-    """Perform a repair of one object: restart-pod, rerun-job, rollback or put-back. Other actions are separate runs.
-
-    Raises BevelError if the cluster cannot be used. Refusals of the cluster are in the result.
-    """
-    if action.objection:
-        return ActionDone(ok=False, message=f"{action.objection} To do it anyway, run: {action.command}")
-    kubeconfig = action.kubeconfig or kubeconfig
-    client = await connect(action.context, kubeconfig)
-    try:
-        if action.kind == "restart-pod":
-            return await _restart_pod(client, action)
-        if action.kind == "rerun-job":
-            return await _rerun_job(client, action)
-        if action.kind in {"rollback", "put-back"}:
-            return await _roll_back(client, action, kubeconfig)
-    except ApiError as error:
-        return ActionDone(ok=False, message=f"The cluster rejected the request: {error.message}")
-    finally:
-        await client.close()
-    raise BevelError(Code.USAGE, f"{action.kind} is a run, not a change to a single object.")
-
-
-async def _restart_pod(client: KubeClient, action: Action) -> ActionDone:
-    ref = ObjectRef("v1", "Pod", action.name, action.namespace)
-    if not await client.delete(ref, uid=action.uid):
-        return ActionDone(ok=False, message=f"Pod {action.name} no longer exists.")
-    return ActionDone(ok=True, message=f"Pod {action.name} was deleted; its controller will create a new one.")
-
-
-async def _rerun_job(client: KubeClient, action: Action) -> ActionDone:
-    ref = ObjectRef("batch/v1", "Job", action.name, action.namespace)
-    live_job = await client.get(ref)
-    if live_job is None:
-        return ActionDone(ok=False, message=f"Job {action.name} no longer exists. Reinstall its release.")
-    new_job = copy_job(live_job)
-    await client.delete(ref, uid=action.uid)
-    try:
-        async with asyncio.timeout(_GONE):
-            await _wait_until_deleted(client, ref)
-    except TimeoutError:
-        return ActionDone(
-            ok=False,
-            message=f"Job {action.name} was not deleted within {_GONE:.0f} s, so bevel-tui did not recreate it.",
-        )
-    await client.create(new_job)
-    return ActionDone(ok=True, message=f"Job {action.name} runs again.")
-
-
-async def _wait_until_deleted(client: KubeClient, ref: ObjectRef) -> None:
-    """Wait until an object is deleted."""
-    exists = False
-    stream = client.watch(ref.api_version, ref.kind, ref.namespace, fields=f"metadata.name={ref.name}")
-    async for change, _ in stream:
-        exists = change in {"ADDED", "MODIFIED"} or (exists and change == "SYNCED")
-        if not exists:
-            return
-
-
-async def _roll_back(client: KubeClient, action: Action, kubeconfig: str | None) -> ActionDone:
-    """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
-    from bevel_tui.clusters.read_revisions import release_records
-    from bevel_tui.deploy.compare.changed_workloads import take_back_revision
-    from bevel_tui.deploy.decide.loss_gate import issue_permit
-    from bevel_tui.deploy.install.immutable_fields import installed_objects
-    from bevel_tui.deploy.losses.irreversible_changes import describe_helm_rollback
-    from bevel_tui.helm.choose_driver import choose
-    from bevel_tui.helm.driver import Operation
-    from bevel_tui.helm.guarded_driver import GuardedDriver
-
-    namespace = str(action.namespace)
-    records = (await release_records(client, namespace)).get(action.name, ())
-    target = next((record for record in records if record.revision == action.revision), None)
-    if target is None:
-        return ActionDone(ok=False, message=f"Revision {action.revision} of release {action.name} no longer exists.")
-    earlier = await installed_objects(client, namespace, target.secret)
-    present = await installed_objects(client, namespace, records[-1].secret)
-    try:
-        permit = issue_permit([describe_helm_rollback(action.name, present, earlier)])
-    except BevelError as error:
-        return ActionDone(ok=False, message=" ".join((error.message, *error.details, error.remedy)))
-    try:
-        await take_back_revision(client, namespace, earlier)
-    except BevelError as error:
-        return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
-    driver = GuardedDriver(await choose())
-
-    async def apply(revision: int) -> Outcome:
-        operation = Operation(
-            verb="rollback",
-            release=action.name,
-            namespace=namespace,
-            kubeconfig=Path(kubeconfig) if kubeconfig else None,
-            context=action.context,
-            revision=revision,
-        )
-        with permit.use(action.name, action.context, namespace):
-            return await driver.run(operation)
-
-    outcome = await apply(target.revision)
-    if outcome.ok:
-        return ActionDone(ok=True, message=f"Release {action.name} was rolled back to revision {action.revision}.")
-    message = f"Helm: {outcome.error or 'no reason was reported'}"
-    deployed = [record.revision for record in records if record.status == "deployed"]
-    if not deployed:
-        return ActionDone(ok=False, message=f"{message}. The release is still incomplete; deploy again.")
-    if (await apply(deployed[-1])).ok:
-        return ActionDone(ok=False, message=f"{message}. Revision {deployed[-1]} was restored.")
-    return ActionDone(ok=False, message=f"{message}. The release may now be incomplete; deploy again to repair it.")
 
 
 def _uid_of(obj: Object) -> str | None:

@@ -12,6 +12,7 @@ from bevel_tui.clusters.state.find_networks import FoundNetwork, Search, find_ne
 from bevel_tui.network import shipped
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
+from bevel_tui.plan.running.stored_records import NETWORK_KEY, parse_inventory
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import find_nearest
@@ -111,6 +112,38 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
             details=tuple(f"it lacks organization {name}" for name in sorted(lacking)),
             remedy=f"Specify your preset file. To begin one with the first preset: {write_show_command(found)} > FILE",
         )
+
+
+def list_operated(found: FoundNetwork) -> set[str]:
+    """The organizations that the last deployment to any of the clusters that were found has managed there."""
+    operated = set()
+    for sighting in found.sightings:
+        if text := sighting.history.last_inventory.get(NETWORK_KEY):
+            stored = parse_inventory(found.name, text)
+            operated |= {
+                each.name for each in stored.organizations if each.managed and each.cluster == sighting.cluster
+            }
+    return operated
+
+
+def describe_unfinished(deployed: DeployedNetwork) -> str:
+    """A sentence if the deployment of the stored preset is not complete. It names the changes, which may be the cause."""
+    from bevel_tui.network.changed_fields import list_changed_fields
+    from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY
+
+    founding, network = deployed.found.founding, deployed.network
+    if founding.get(STAGE_KEY, "complete") == "complete":
+        return ""
+    sentence = f"The deployment of the stored preset of {network.name} has not completed."
+    completed = parse_inventory(network.name, founding[COMPLETED_KEY]) if COMPLETED_KEY in founding else None
+    if completed is None or completed.platform.type != network.platform.type:
+        return sentence
+    changes = [
+        f"{change.name} (before: {change.before})" if isinstance(change.before, str | int) else change.name
+        for change in list_changed_fields(completed, network)
+        if not change.key.endswith((".context", ".kubeconfig", ".managed"))
+    ]
+    return f"{sentence} Since the last complete one, it changes: {', '.join(changes)}." if changes else sentence
 
 
 def write_show_command(found: FoundNetwork) -> str:

@@ -80,6 +80,8 @@ def chosen_format() -> str | None:
 _CONTEXTS, _NAMESPACES, _DOMAINS = "contexts", "namespaces", "domains"
 #: the network that was found in the clusters is kept here
 _FOUND = "found"
+#: the result of `get_left_alone` is kept here
+_LEFT_ALONE = "left alone"
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
 
 
@@ -248,7 +250,10 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     is_preset = name is not None and (Path(name).is_file() or name in shipped.names())
     if is_preset and (not prefers_deployed or _read_named(_DOMAINS)):
         return
+    from dataclasses import replace
+
     from bevel_tui.cli.common import deployed_network
+    from bevel_tui.network.ownership import seen_by
 
     kubeconfig = ctx.params.get("kubeconfig")
     try:
@@ -263,12 +268,20 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
         return  # `load_network` reports a preset that does not exist
     if _read_named(_DOMAINS):
         raise click.UsageError("--domain needs a preset file.")
+    has_operator = bool(ctx.params.get("own") or named_namespaces())
+    if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and deployed.found.has_several_operators():
+        # it only reads, so it saves all that was deployed to the clusters that this machine reaches
+        operated = deployed_network.list_operated(deployed.found) & {
+            each.name for each in deployed.network.organizations
+        }
+        deployed, has_operator = replace(deployed, network=seen_by(deployed.network, operated)), True
     ctx.meta[_FOUND] = deployed
     if "yes" in ctx.params:  # the command changes clusters
-        has_operator = bool(ctx.params.get("own") or named_namespaces())
         deployed_network.refuse_uncertain_network(deployed, kubeconfig, has_operator=has_operator)
         state = "running" if deployed.found.state == "running" else "stopped"
         _write_note(f"Found the {state} network {deployed.found.name} in context {', '.join(deployed.found.contexts)}.")
+        if ctx.info_name == "deploy" and (unfinished := deployed_network.describe_unfinished(deployed)):
+            _write_note(unfinished)
     if deployed.found.state == "unrecorded":
         _write_note("The clusters store only its first preset. If you have changed that since, specify your file.")
 
@@ -350,14 +363,14 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     from bevel_tui import api
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network import shipped
-    from bevel_tui.network.ownership import organizations_in, seen_by
+    from bevel_tui.network.ownership import organizations_in
     from bevel_tui.network.recorded_domains import has_example_domains
     from bevel_tui.output.text_stream import Paper
     from bevel_tui.records.shell import quoted
 
     deployed = get_found_network()
     if deployed is not None:
-        network = seen_by(deployed.network, (*own, *organizations_in(deployed.network, named_namespaces())))
+        network = _choose_organizations(deployed, {*own, *organizations_in(deployed.network, named_namespaces())})
         if is_local(network):
             network = _choose_clusters(network, local=False)
     else:
@@ -376,6 +389,29 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     from bevel_tui.api.running_network import decided_network
 
     return asyncio.run(decided_network(network, kubeconfig))
+
+
+def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Network:
+    """The stored network for `--as` and `-n`, which hold for one command.
+
+    A deployment stores its preset and needs what the other organizations publish. So it keeps those that this operator
+    also runs, and only leaves them alone.
+    """
+    from bevel_tui.cli.common.deployed_network import list_operated
+    from bevel_tui.network.ownership import managed_organizations, seen_by
+
+    ctx, network = click.get_current_context(), seen_by(deployed.network, chosen)
+    operated = list_operated(deployed.found).intersection(managed_organizations(deployed.network))
+    if ctx.info_name not in ("deploy", "close") or not chosen or not chosen < operated:
+        return network
+    ctx.meta[_LEFT_ALONE] = tuple(sorted(operated - chosen))
+    return seen_by(deployed.network, operated)
+
+
+def get_left_alone() -> tuple[str, ...]:
+    """The value of `RunOptions.left_alone` for the network that `load_network` has returned."""
+    left_alone: tuple[str, ...] = click.get_current_context().meta.get(_LEFT_ALONE, ())
+    return left_alone
 
 
 def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool = True) -> Network:

@@ -4,91 +4,23 @@ In Raft, the leader remembers which blocks each node has. A node that returns wi
 cannot follow such a leader and ends with an error each time. A leader that has started since then asks the node for its
 blocks. So the other nodes are restarted, one at a time, before the node returns. While most nodes run, this only delays
 transactions.
-
-If most nodes return with empty volumes, they elect one of them, and a new ledger begins. The run stops before that.
 """
 
 from __future__ import annotations
 
-import re
-
 from bevel_tui.clusters.node_control import NodePods, delete_pods, read_pods, wait_until_working
-from bevel_tui.clusters.node_roles import find_consensus_container, list_consensus_sets
-from bevel_tui.clusters.volume_claims import claims_of
-from bevel_tui.deploy.decide import loss_gate
-from bevel_tui.deploy.losses import lost_volumes
+from bevel_tui.clusters.node_roles import list_consensus_sets
 from bevel_tui.deploy.run.returning_nodes import ForgottenLedgers
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
-from bevel_tui.kube.client import ApiError
-from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.objects import get_name
 from bevel_tui.records.shell import kubectl
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 
 #: seconds until a restarted node must take part again
 _PATIENCE = 300.0
-_LINES = 200
-
-
-async def find(
-    run: Run, ctx: RunContext, emptied: frozenset[tuple[str, ObjectRef]] = frozenset()
-) -> ForgottenLedgers | None:
-    """Find the nodes whose blocks a leader remembers and that have lost them. `emptied` are running StatefulSets with new
-    volumes, each with its cluster.
-
-    If they would begin a new ledger while other nodes have the old one, the run gets a verdict. Raises ApiError.
-    """
-    if run.history.former_state is None:
-        return None
-    nodes = lost_volumes.list_orderers(run)
-    own_nodes = [step for step in nodes if step.managed]
-    absent = [step for step in own_nodes if await _is_absent(ctx, step)]
-    present = [step for step in own_nodes if step not in absent]
-    new = [step for step in present if any((step.cluster, ref) in emptied for ref in list_consensus_sets(step))]
-    crashed = [step for step in present if step not in new and await _has_lost_blocks(ctx, step)]
-    returning = (*absent, *new, *crashed)
-    # Volumes without a release may come from a backup. Only a majority of running nodes can have kept a leader.
-    restored = [step for step in present if step not in returning and not ctx.decisions[step.id].records]
-    if (len(returning) + len(restored)) * 2 < len(nodes):
-        returning = (*returning, *restored)
-    other_nodes = tuple(step for step in nodes if step not in returning)
-    if returning and len(other_nodes) * 2 > len(nodes):
-        return ForgottenLedgers(returning, other_nodes, tuple(crashed))
-    if absent:  # together with nodes that run without their blocks, they are the majority
-        changes = await lost_volumes.list_lost_majority(run, absent, len(nodes))
-        run.history.verdicts += loss_gate.judge(changes, run.options.allow_destructive)
-    return None
-
-
-async def _is_absent(ctx: RunContext, step: ReleaseStep) -> bool:
-    return not ctx.decisions[step.id].records and not await claims_of(ctx.access(step).client, step)
-
-
-async def _has_lost_blocks(ctx: RunContext, step: ReleaseStep) -> bool:
-    """Whether a node ended with the error that follows from lost blocks."""
-    client, node = ctx.access(step).client, find_consensus_container(step.chart)
-    if node is None or node.consensus is None or node.consensus.lost is None:
-        return False
-    for ref in list_consensus_sets(step):
-        stateful_set = await client.get(ref)
-        if stateful_set is None or judge_readiness("StatefulSet", stateful_set).state == "ready":
-            continue
-        for previous in (False, True):
-            try:
-                lines = await client.logs(
-                    str(step.namespace), f"{ref.name}-0", node.container, previous=previous, tail=_LINES
-                )
-            except ApiError as error:
-                if error.status == 0:
-                    raise
-                continue
-            if any(re.search(node.consensus.lost, line) for line in lines):
-                return True
-    return False
 
 
 async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: ReleaseStep) -> Result | None:
@@ -112,7 +44,7 @@ async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: 
                 return ended
         ledgers.forgotten = True
         for crashed in ledgers.crashed:  # it would wait for minutes until its next start
-            await delete_pods(_find_pods(ctx, crashed))
+            await delete_pods(ctx.access(crashed), await read_pods(_find_pods(ctx, crashed)))
     return None
 
 
@@ -129,7 +61,7 @@ async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseS
         return None
     text = f"bevel-tui is restarting {node.name} so that no leader expects the blocks that {names} lost."
     ctx.emit(Notice(step=step.id, cluster=other_node.cluster, text=text))
-    former_uids = await delete_pods(node, pods)
+    former_uids = await delete_pods(node.access, pods)
     awaited = tuple(f"Pod {get_name(pod)} in {other_node.cluster} to take part in consensus again" for pod in pods)
     ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=awaited))
     try:

@@ -131,6 +131,8 @@ class Platform(PlatformNaming):
     """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()
     """Images of the Jobs that bevel-tui starts for checks, renewals and changes, besides the probe's."""
+    job_values: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """Chart -> dotted paths of the values that only its Jobs read. A change of them restarts no node."""
     fixed_size_charts: tuple[str, ...] = ()
     """Charts whose pods and volumes do not depend on their values. A plan's footprint renders each of them once."""
     profiles_as_yaml: bool = False

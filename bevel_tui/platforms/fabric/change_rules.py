@@ -22,6 +22,7 @@ from bevel_tui.platforms.fabric.names import (
     read_state_database,
 )
 from bevel_tui.platforms.fabric.renewal.users import list_users
+from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
 from bevel_tui.records.network import Network
 
@@ -40,6 +41,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
             yield from _check_consortium(past, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))
     yield from _describe_channels(past, planned, wanted)
+    yield from _describe_batches(past, wanted)
     yield from _check_users(past, facts, wanted)
     yield from list_chaincode_effects(past, facts.definitions, wanted)
 
@@ -181,6 +183,18 @@ def _describe_channels(past: Past, planned: Channels, wanted: Network) -> Iterat
             if owner not in staying:
                 sentence = f"{name} of {owner} stays a consenter and counts as failed: Fabric 2.2 keeps its orderers"
                 yield make_effect("consenter-stays", owner, sentence, "warning")
+
+
+def _describe_batches(past: Past, wanted: Network) -> Iterator[Effect]:
+    former = {channel.name: channel.batch or Batch() for channel in channels(past.deployed)}
+    for channel in channels(wanted):
+        settings = dict(channel.batch or Batch()).items() if channel.name in former else ()
+        changes = [
+            f"{name} {value}" for name, value in settings if value not in (None, getattr(former[channel.name], name))
+        ]
+        if changes:
+            sentence = f"channel {channel.name} gets the batch settings {', '.join(changes)}; no node restarts"
+            yield make_effect("batch-changes", channel.name, sentence)
 
 
 def _describe_update(update: Update) -> Effect:
