@@ -1,4 +1,4 @@
-"""`bevel-tui certificates`: lists when certificates end."""
+"""`bevel-tui certificates`: lists when certificates expire."""
 
 from __future__ import annotations
 

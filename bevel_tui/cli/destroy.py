@@ -97,9 +97,9 @@ def destroy(
         flags = options.repeat_options(own)
         if kubeconfig:
             flags += f" --kubeconfig {quoted(kubeconfig)}"
-        needs_file = options.get_found_network() is None and (
-            flags or any(each.kubeconfig for each in network.clusters)
-        )
+        # with a file, --as would make the next deployment forget the other organizations of this operator
+        has_own_way = kubeconfig or options.repeat_options() or any(each.kubeconfig for each in network.clusters)
+        needs_file = options.get_found_network() is None and has_own_way
         target = f"--preset {quoted(preset)}" if needs_file else network.name
         write_summary(view, color, _next_steps(view, target + flags))
     return code

@@ -22,7 +22,7 @@ class Renewal(BaseModel):
     - ``renewed``: it works with the new certificates.
     - ``restored``: it did not work with them and has the old ones again.
 
-    `ends` is the earliest end of its certificates, in seconds since the epoch.
+    `ends` is the time at which its first certificate expires, in seconds since the epoch.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")

@@ -1,4 +1,4 @@
-"""Renew the certificate of an organization's CA. Key, name and first day stay the same, and only the end changes."""
+"""Renew the certificate of an organization's CA. Only its expiry date changes."""
 
 from __future__ import annotations
 
