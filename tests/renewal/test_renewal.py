@@ -11,6 +11,7 @@ import pytest
 import pytest_asyncio
 
 from bevel_tui import api
+from bevel_tui.clusters.node_control import restart_node
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
@@ -116,12 +117,16 @@ async def test_failed_node_gets_its_old_certificate_back(running: Running, monke
     troubles = running.conductor.world.troubles  # type: ignore[attr-defined]
     before = await secret(running, "peer0-tls")
     states = []
+
+    async def restart_with_little_patience(node, seconds):
+        await restart_node(node, 5.0 if node.name.endswith("peer0") else seconds)
+
+    monkeypatch.setattr(replace_nodes, "restart_node", restart_with_little_patience)
     with pytest.raises(BevelError) as failed:
         async for one in api.renew(NETWORK, 400 * DAY, kubeconfig=str(running.kubeconfig)):
             if one.name == "peer0":
                 states.append(one.state)
             if states[-1:] == ["enrolled"]:
-                monkeypatch.setattr(replace_nodes, "_READY", 5.0)
                 troubles.strike("test", Trouble("run", lines=("panic: no",)), f"{SPACE}/fabric-peernode-peer0-0")
     troubles.heal("test")
     assert failed.value.code is Code.STEP_FAILED and "was not ready" in failed.value.message
