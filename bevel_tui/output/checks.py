@@ -15,6 +15,7 @@ from typing import Any
 from bevel_tui.output.text_stream import Paper
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
+from bevel_tui.records.problem import Problem
 from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
 from bevel_tui.views.host_rows import is_bad, list_rows_by_origin
@@ -29,6 +30,8 @@ _ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
 _SCREEN = 19
 #: the most lines of the table, with and without a failure
 _SHORT_TABLE, _LONG_TABLE = 8, 24
+#: the most facts of evidence for one problem
+_EVIDENCE = 3
 
 
 def verdict(results: Iterable[CheckResult]) -> ExitCode:
@@ -65,12 +68,22 @@ def print_reachability(paper: Paper, results: Sequence[CheckResult]) -> None:
         paper.line(*line)
     room = _SCREEN - len(answer) - len(table)
     problems = host_table.list_check_problems(results)
-    for number, problem in enumerate(problems):
-        room -= len(draw_problem(problem, canvas, evidence=False))
-        if number and room < 0:
-            paper.line((f"  and {plural(len(problems) - number, 'more problem')}", "bold"))
+    shown: list[Problem] = []
+    for problem in problems:
+        needed = len(draw_problem(problem, canvas, evidence=False))
+        if shown and needed > room:
             break
-        paper.problem(problem, evidence=False)
+        shown.append(problem)
+        room -= needed
+    for problem in shown:  # the lines that remain go to the evidence, which often holds the reason
+        evidence = []
+        for fact in problem.evidence[:_EVIDENCE]:
+            if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room:
+                evidence.append(fact)
+                room -= needed
+        paper.problem(replace(problem, evidence=tuple(evidence)))
+    if hidden := len(problems) - len(shown):
+        paper.line((f"  and {plural(hidden, 'more problem')}", "bold"))
 
 
 def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:

@@ -38,13 +38,13 @@ class Node(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """A part of a deployment as a user knows it, such as ``DNS``. `count` replaces the `note` in a table."""
+    """A part of a deployment as a user knows it, such as ``DNS``. `short_note` replaces the `note` in a table."""
 
     title: str
     state: str
     note: str = ""
     nodes: tuple[Node, ...] = ()
-    count: str = ""
+    short_note: str = ""
 
 
 class Part(NamedTuple):
@@ -169,7 +169,9 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Pict
     if len(clusters) >= canvas.height:
         clusters.sort(key=lambda cluster: _WORST_FIRST.index(find_worst([cluster.state])))
         clusters = clusters[: max(1, canvas.height - 2)]
-    cells = [{p.title: (f"{sign(p.state)} {p.count}".rstrip(), style(p.state)) for p in c.phases} for c in clusters]
+    cells = [
+        {p.title: (f"{sign(p.state)} {p.short_note}".rstrip(), style(p.state)) for p in c.phases} for c in clusters
+    ]
     widths = {title: max(len(title), *(len(row.get(title, ("",))[0]) for row in cells)) for title in drawing.topics}
     name_width = min(20, max(cell_len(cluster.name) for cluster in clusters))
     gap = " " * max(1, min(4, (canvas.width - name_width - 2 - sum(widths.values())) // len(widths)))

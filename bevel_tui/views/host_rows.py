@@ -161,6 +161,7 @@ def _build_local_row(
     checks = tuple(check for check in checks if check.category != "exposure")
     problem = _find_problem(checks)
     passed = [check for check in checks if check.id in ("tls-handshake", "protocol") and check.status == "ok"]
+    state: str
     if problem is not None:
         state, answer = problem.status, _SHORT_ANSWERS.get(problem.code or "", _SUBJECT.sub("", problem.summary))
     elif passed:

@@ -224,7 +224,7 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     """The problems of checks, the nearest to the cause first. Checks with the same code and remedy are one problem."""
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
     for check in sorted(checks, key=lambda check: (check.status != "failed", place(check)[:2], check.cluster)):
-        if is_bad(check.status) and check.id != "ledger-works":
+        if is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
             groups.setdefault((check.status, check.code or check.id, check.remedy), []).append(check)
     problems = []
     for first, *others in groups.values():

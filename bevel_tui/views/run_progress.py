@@ -88,8 +88,8 @@ def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[S
     rest = "not finished" if has_ended else "waiting"
     counts = dict.fromkeys(("done", "running", "failed", rest), 0)
     for step in steps:
-        name = "done" if step.state in DONE else "failed" if step.state in BAD else step.state
-        counts[name if name in counts else rest] += 1
+        unfinished = "running" if step.state == "running" else rest
+        counts["done" if step.state in DONE else "failed" if step.state in BAD else unfinished] += 1
     styles = {"running": style("running"), "failed": style("failed"), rest: "dim"}
     spans: list[Span] = []
     for name, count in counts.items():
