@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -57,17 +57,18 @@ async def snapshot(
     kubeconfig: str | None = None,
     probe: bool = False,
     namespaces: Iterable[str] = (),
+    on_progress: Callable[[Snapshot], None] | None = None,
 ) -> Snapshot:
-    """One complete snapshot, as from `watch`. With `probe`, it includes reachability checks.
+    """One complete snapshot, as from `watch`. With `probe`, it includes reachability checks and the answers of the nodes.
 
-    Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
+    `on_progress` gets incomplete snapshots in the meantime. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
     """
     from bevel_tui.watch.watch import WatchScope, take_snapshot
 
     targets = WatchScope(
         networks=tuple(networks), contexts=tuple(contexts), kubeconfig=kubeconfig, namespaces=frozenset(namespaces)
     )
-    return await take_snapshot(targets, probe=probe)
+    return await take_snapshot(targets, probe=probe, show=on_progress)
 
 
 def diagnose(snapshot: Snapshot, *, kubeconfig: str | None = None) -> Diagnosis:

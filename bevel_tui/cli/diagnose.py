@@ -97,6 +97,8 @@ def get_snapshot(
 ) -> tuple[Snapshot, str | None]:
     """The snapshot from a file, or a new one, and the name of the preset's network. Raises BevelError, or UsageError if
     both are given."""
+    from bevel_tui.output.status_preview import open_preview
+
     contexts, namespaces = options.named_contexts(), options.named_namespaces()
     if file is not None:
         if preset or contexts or namespaces:
@@ -104,9 +106,12 @@ def get_snapshot(
         return api.load_snapshot(file), None
     networks = [] if preset is None else [options.load_deployed(preset, own)]
     search_contexts = () if networks else contexts  # with a preset, these options choose the contexts of its clusters
-    snapshot = asyncio.run(
-        api.snapshot(networks, search_contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces)
-    )
+    with open_preview() as show:
+        snapshot = asyncio.run(
+            api.snapshot(
+                networks, search_contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces, on_progress=show
+            )
+        )
     return snapshot, networks[0].name if networks else None
 
 
@@ -132,6 +137,7 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
     from bevel_tui.diagnosis.relations.network_presence import is_stopped, may_be_deployed
     from bevel_tui.output import diagnosis as findings
     from bevel_tui.output.choose_renderer import results
+    from bevel_tui.output.status import list_unchecked
 
     ledgers = list_ledger_lines(snapshot)
     clusters = [
@@ -176,6 +182,7 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
                 )
             else:
                 looked_at += f" No part of network {network} is installed. To deploy it: bevel-tui deploy --preset FILE"
+        looked_at += "".join(f" Not checked: {summary}." for summary in list_unchecked(snapshot))
         if not (checked or diagnosis.findings):
             looked_at += " Addresses were not checked (--no-checks). To test them, run bevel-tui check."
         is_deployed = not snapshot.networks or len(absent_networks) < len(snapshot.networks)

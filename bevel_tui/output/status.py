@@ -50,6 +50,8 @@ def text(paper: Paper, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot
     errors = sum(finding.severity == "error" for finding in diagnosis.roots)
     warnings = sum(finding.severity == "warning" for finding in diagnosis.roots)
     paper.line("")
+    for summary in list_unchecked(snapshot):
+        paper.line(f"Not checked: {summary}.")
     for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
         paper.line(advisories)
     for network_name, corrections in _list_corrections(snapshot).items():
@@ -92,6 +94,11 @@ def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
         for name in list_advisories(network)
     ]
     return json.dumps(document, indent=2)
+
+
+def list_unchecked(snapshot: Snapshot) -> list[str]:
+    """A clause for each network whose refusals could not be decided, with the reason."""
+    return [c.summary.rstrip(".") for c in snapshot.checks if (c.id, c.status) == ("ledger-organizations", "skipped")]
 
 
 def _parse_networks(snapshot: Snapshot) -> list[Network]:

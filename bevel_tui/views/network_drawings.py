@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from bevel_tui.diagnosis.health.judge import judge_links
+from bevel_tui.diagnosis.health.judge import judge_health, judge_links
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import get_status
 from bevel_tui.views.checks import find_links
@@ -120,12 +120,17 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
         releases = {
             e.release for e in network.endpoints if (e.cluster, e.organization) == (place.cluster, place.organization)
         }
+        hung = {
+            s.node.release
+            for s in judge_health(snapshot, network).nodes
+            if s.silent_programs and s.node.organization == place.organization
+        }
         for step in network.steps:
             if step.release in releases and (step.cluster, step.organization) == (place.cluster, place.organization):
                 if cluster is None or row.state in {"unknown", "stopped"}:
                     state = "stopped" if row.state == "stopped" else "unknown"
                 else:
-                    state = _judge_node(cluster, step, diagnosis)
+                    state = "failed" if step.release in hung else _judge_node(cluster, step, diagnosis)
                 nodes.append((str(step.release), Node(name_role(str(step.release), place.organization or ""), state)))
     return nodes
 

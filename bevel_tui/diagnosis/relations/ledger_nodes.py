@@ -12,7 +12,6 @@ from functools import lru_cache
 from typing import Literal
 
 from bevel_tui.diagnosis.object_fields import age, workload_of
-from bevel_tui.diagnosis.relations.rollouts import is_starting
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
@@ -44,6 +43,9 @@ from bevel_tui.records.snapshot import (
 #: seconds in which nodes find each other after a start or a join. Simulated nodes need no time, but timestamps have whole seconds
 _DISCOVERY, _SIMULATED_DISCOVERY = 60.0, 2.0
 
+#: seconds by which the loss of readiness must follow the start of a container. A restart changes both at once
+_STARTED = 10.0
+
 #: ``absent``: not installed yet
 State = Literal["ready", "down", "absent", "unseen"]
 
@@ -63,7 +65,7 @@ class LedgerShape:
 class NodeState:
     """`cluster` is the name in the snapshot. `workloads` are keys as in plans.
 
-    - `pod`: a ready one, or else one whose containers have been running for a while. `start` identifies their start.
+    - `pod`: a ready one, or else one that was ready and still runs. `start` identifies their start.
     - `settled`: the time on this machine's clock from which the node should know the others.
     - `unasked`: the `programs` of a ready pod from which no answer is known.
     """
@@ -187,11 +189,15 @@ def _add_pod(state: NodeState, pod: Object, metrics: NodeMetrics | None) -> Node
 
 
 def _has_lost_readiness(cluster: ClusterSnapshot, pod: Object) -> bool:
-    """Whether all containers of a pod that is not ready have been running for a while."""
-    if has_ready_condition(pod) or get_metadata(pod).get("deletionTimestamp") or is_starting(cluster, pod):
+    """Whether a pod has stopped being ready although all its containers have kept running."""
+    ready = find_condition(pod, "Ready") or {}
+    if ready.get("status") != "False" or get_metadata(pod).get("deletionTimestamp"):
         return False
+    unready_for = age(cluster, ready.get("lastTransitionTime"))
     starts = [(entry.get("state") or {}).get("running") for entry in get_status(pod).get("containerStatuses") or ()]
-    return bool(starts) and all(start and age(cluster, start.get("startedAt")) > _DISCOVERY for start in starts)
+    return bool(starts) and all(
+        start and age(cluster, start.get("startedAt")) > unready_for + _STARTED for start in starts
+    )
 
 
 def _index_pods(cluster: ClusterSnapshot) -> dict[str, list[Object]]:

@@ -1,0 +1,282 @@
+"""Put faults into a running Fabric or Besu network from outside, and compare the diagnosis with real clients.
+
+    .venv/bin/python benchmarks/real_faults.py my-network.yaml --client 'maker=node send.mjs maker' \\
+        --client 'carrier=node send.mjs carrier' --on-node 'docker exec {node} sh -c {script}'
+
+It breaks the network, so use one that you can lose. The network needs two clusters. Each `--client` command sends one
+transaction for an organization, and exits with 0 when that has committed. `--on-node` runs a script as root on a Kubernetes
+node, which needs nsenter and iptables. Faults that lack an option are not run.
+
+The aims are no false green, the right first cause in nine of ten, and silence within a minute after each repair. A green is
+false if a client fails while the Ledger line says that its organization can send.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import json
+import shlex
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import AbstractContextManager, ExitStack, contextmanager
+from typing import Any, NamedTuple
+
+from bevel_tui import api
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.paths import list_client_endpoints
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.snapshot import PlannedEndpoint
+
+#: seconds for a client, and for the diagnosis to fall silent after a repair
+CLIENT, SILENCE = 45.0, 60.0
+#: codes that only repeat a complaint, and are never the right cause
+COMPLAINTS = {"POD-LOG", "POD-CONNECT", "LEDGER-HEIGHT", "LEDGER-OUTAGE"}
+
+
+class NotRunError(Exception):
+    """The network or the options lack something that a fault needs."""
+
+
+class Target:
+    """The network as it was before the first fault, and the ways to change it."""
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.options = options
+        self.snapshot = asyncio.run(api.snapshot([api.load(options.preset)], kubeconfig=options.kubeconfig, probe=True))
+        (self.network,) = self.snapshot.networks
+        self.nodes = judge_health(self.snapshot, self.network).nodes
+        #: the last node for clients, which is in the second cluster
+        self.entry = self.list_nodes("peer", "member")[-1]
+        self.other = next(state for state in self.nodes if state.cluster != self.entry.cluster)
+
+    def list_nodes(self, *roles: str) -> list[NodeState]:
+        if not (states := [state for state in self.nodes if state.node.role in roles]):
+            raise NotRunError(f"no {roles[0]}")
+        return states
+
+    def find_endpoint(self, state: NodeState) -> PlannedEndpoint:
+        shape = read_shape(self.network.document)
+        assert shape is not None
+        return list_client_endpoints(self.network, shape, state)[0]
+
+    def kubectl(self, cluster: str, namespace: str, *words: str, text: str | None = None) -> str:
+        seen = self.snapshot.cluster(cluster)
+        assert seen is not None
+        kubeconfig = seen.kubeconfig or self.options.kubeconfig
+        command = ["kubectl", "--context", seen.context, "-n", namespace, *words]
+        command += ["--kubeconfig", kubeconfig] if kubeconfig else []
+        return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE, check=True).stdout
+
+    def read(self, cluster: str, namespace: str, *words: str) -> Any:
+        return json.loads(self.kubectl(cluster, namespace, "get", *words, "-o", "json"))
+
+    def read_pod(self, state: NodeState) -> Any:
+        name = state.workloads[0].rpartition("/")[2]
+        pods = self.read(state.cluster, state.node.namespace, "pods")["items"]
+        return next(
+            p for p in pods if p["metadata"]["name"].startswith(f"{name}-") and p["status"]["phase"] == "Running"
+        )
+
+    def read_gateway_address(self, state: NodeState) -> str:
+        namespace, _, name = self.find_endpoint(state).gateway.partition("/")
+        (entry, *_) = self.read(state.cluster, namespace, "service", name)["status"]["loadBalancer"]["ingress"]
+        return str(entry.get("ip") or entry["hostname"])
+
+    def run_beside(self, pod: Any, container: str, script: str) -> None:
+        """Run a script on a pod's node. $PIDS are the processes of the container (empty name: the first), and $PID the first one."""
+        if not self.options.on_node:
+            raise NotRunError("needs --on-node")
+        status = next(one for one in pod["status"]["containerStatuses"] if container in {"", one["name"]})
+        identity = status["containerID"].rpartition("/")[2]
+        script = f"PIDS=$(grep -ls {identity} /proc/[0-9]*/cgroup | cut -d/ -f3); PID=$(echo $PIDS | cut -d' ' -f1); [ -z \"$PID\" ] || {{ {script}; }}"
+        command = self.options.on_node.format(node=pod["spec"]["nodeName"], script=shlex.quote(script))
+        subprocess.run(["sh", "-c", command], check=True)
+
+
+#: A fault lasts for a `with` block. It yields words, of which the right first cause contains one
+Fault = Callable[[Target], AbstractContextManager[tuple[str, ...]]]
+
+
+@contextmanager
+def hang(target: Target, pod: Any, container: str) -> Iterator[tuple[str, ...]]:
+    target.run_beside(pod, container, "kill -STOP $PIDS")
+    try:
+        yield (pod["metadata"]["name"],)
+    finally:
+        target.run_beside(pod, container, "kill -CONT $PIDS")
+
+
+@contextmanager
+def hang_nodes(target: Target, role: str, count: int = 1, container: str = "") -> Iterator[tuple[str, ...]]:
+    """`container` may contain ``{release}``."""
+    with ExitStack() as stack:
+        names: list[str] = []
+        for state in target.list_nodes(role)[-count:]:
+            pod, name = target.read_pod(state), container.format(release=state.node.release)
+            if name and all(one["name"] != name for one in pod["spec"]["containers"]):
+                raise NotRunError(f"no container {name}")
+            names += stack.enter_context(hang(target, pod, name))
+        yield tuple(names)
+
+
+@contextmanager
+def delete(target: Target, cluster: str, objects: list[Any]) -> Iterator[tuple[str, ...]]:
+    kept = {"name", "namespace", "labels", "annotations"}
+    copies = [
+        {**obj, "metadata": {k: v for k, v in obj["metadata"].items() if k in kept}, "status": {}} for obj in objects
+    ]
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": copies})
+    namespace = objects[0]["metadata"]["namespace"]
+    target.kubectl(cluster, namespace, "delete", "-f", "-", text=text)
+    try:
+        yield tuple(f"{obj['kind']} {obj['metadata']['name']}" for obj in objects)
+    finally:
+        target.kubectl(cluster, namespace, "apply", "--server-side", "--field-manager=helm", "-f", "-", text=text)
+
+
+def delete_own(target: Target, state: NodeState, *kinds: str) -> AbstractContextManager[tuple[str, ...]]:
+    """Delete the objects of these kinds that belong to a node's release."""
+    keys = next(step for step in target.network.steps if step.id == state.node.id).renders
+    names = [f"{kind}/{name}" for kind, _, name in (key.split("/") for key in keys) if kind in kinds]
+    if not names:
+        raise NotRunError(f"the release has no {kinds[0]}")
+    return delete(target, state.cluster, [target.read(state.cluster, state.node.namespace, name) for name in names])
+
+
+def delete_gateway(target: Target, *kinds: str) -> AbstractContextManager[tuple[str, ...]]:
+    cluster, namespace = target.entry.cluster, target.find_endpoint(target.entry).gateway.partition("/")[0]
+    return delete(target, cluster, target.read(cluster, namespace, ",".join(kinds))["items"])
+
+
+@contextmanager
+def drop_packets(
+    target: Target, *directions: tuple[NodeState, NodeState], match: str = ""
+) -> Iterator[tuple[str, ...]]:
+    """Drop what the nodes in the cluster of one node send to the gateway of another's."""
+    with ExitStack() as stack:
+        for source, destination in directions:
+            gateway_node = next(
+                s for s in target.nodes if s.cluster == destination.cluster and s.node.role != "chaincode"
+            )
+            rule = f"OUTPUT -d {target.read_gateway_address(gateway_node)} {match} -j DROP"
+            for pod in (target.read_pod(state) for state in target.nodes if state.cluster == source.cluster):
+                target.run_beside(pod, "", f"nsenter -t $PID -n iptables -I {rule}")
+                stack.callback(target.run_beside, pod, "", f"nsenter -t $PID -n iptables -D {rule}")
+        yield ("NET-PARTITION",)
+
+
+@contextmanager
+def set_wrong_record(target: Target) -> Iterator[tuple[str, ...]]:
+    if not target.options.set_record:
+        raise NotRunError("needs --set-record")
+    host, address = target.find_endpoint(target.entry).host, target.read_gateway_address(target.entry)
+    wrong_address = target.read_gateway_address(target.other)
+    subprocess.run(["sh", "-c", target.options.set_record.format(host=host, address=wrong_address)], check=True)
+    try:
+        yield ("DNS-WRONG",)
+    finally:
+        subprocess.run(["sh", "-c", target.options.set_record.format(host=host, address=address)], check=True)
+
+
+#: the faults for which the diagnosis was written
+KNOWN: dict[str, Fault] = {
+    "hung-chaincode": lambda t: hang_nodes(t, "chaincode"),
+    "hung-peer": lambda t: hang_nodes(t, "peer", container="{release}"),
+    "hung-couchdb": lambda t: hang_nodes(t, "peer", container="couchdb"),
+    "hung-orderer": lambda t: hang_nodes(t, "orderer", container="fabric-orderer"),
+    "hung-member": lambda t: hang_nodes(t, "member", container="{release}-besu"),
+    "hung-validators": lambda t: hang_nodes(t, "validator", 2, "{release}-besu"),
+    "deleted-routes": lambda t: delete_own(t, t.entry, *ROUTE_KINDS),
+    "deleted-service": lambda t: delete_own(t, t.entry, "Service"),
+    "deleted-workload": lambda t: delete_own(t, t.entry, "StatefulSet"),
+    "deleted-gateway": lambda t: delete_gateway(t, "deployments", "daemonsets"),
+    "cut-outward": lambda t: drop_packets(t, (t.entry, t.other)),
+    "cut-inward": lambda t: drop_packets(t, (t.other, t.entry)),
+    "cut-both": lambda t: drop_packets(t, (t.entry, t.other), (t.other, t.entry)),
+    "wrong-dns": set_wrong_record,
+}
+
+
+class Result(NamedTuple):
+    is_false_green: bool
+    is_right: bool
+    is_silent: bool
+
+
+def send(options: argparse.Namespace) -> set[str]:
+    """The organizations whose clients fail."""
+
+    def fails(command: str) -> bool:
+        done = subprocess.run(["timeout", str(CLIENT), "sh", "-c", command], capture_output=True, check=False)
+        return done.returncode != 0
+
+    clients = dict(client.split("=", 1) for client in options.client)
+    with ThreadPoolExecutor() as pool:
+        return {name for name, failed in zip(clients, pool.map(fails, clients.values()), strict=True) if failed}
+
+
+def diagnose(options: argparse.Namespace) -> Any:
+    command = [sys.executable, "-m", "bevel_tui", "diagnose", options.preset, "-o", "json"]
+    command += ["--kubeconfig", options.kubeconfig] if options.kubeconfig else []
+    return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout)
+
+
+def try_fault(target: Target, name: str, fault: Fault) -> Result:
+    options = target.options
+    with fault(target) as words:
+        deadline = time.monotonic() + options.wait
+        while time.monotonic() < deadline:
+            send(options)
+            time.sleep(1)
+        failing, report = send(options), diagnose(options)
+    (ledger,) = report["ledgers"]
+    first = next(iter(report["findings"]), None)
+    causes = [
+        f for f in report["findings"] if f is first or (first["code"] == "SHARED" and f["caused_by"] == first["id"])
+    ]
+    said = " ".join(f"{f['code']} {f['kind']} {f['name']} {f['cause']}" for f in causes if f["code"] not in COMPLAINTS)
+    # a fault that harms nobody may go unreported
+    is_right = any(word in said for word in words) if first else not failing
+    is_false_green = ledger["takes_transactions"] == "yes" and bool(failing - set(ledger.get("not_from", ())))
+    repaired = time.monotonic()
+    while send(options) or any(f["severity"] == "error" for f in diagnose(options)["findings"]):
+        if time.monotonic() - repaired > 10 * SILENCE:
+            sys.exit(f"The network has not recovered from {name}.")
+    seconds = time.monotonic() - repaired
+    verdict = f"{'FALSE GREEN, ' * is_false_green}{'right' if is_right else 'WRONG'}, silent after {seconds:.0f} s"
+    print(f"{name}: {verdict}\n  failing clients: {', '.join(sorted(failing)) or 'none'}\n  {ledger['summary']}")
+    print(f"  {first['code']} {first['name']}: {first['summary']}" if first else "  no finding", flush=True)
+    return Result(is_false_green, is_right, seconds <= SILENCE)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("preset")
+    parser.add_argument("faults", nargs="*", help="default: all")
+    parser.add_argument("--kubeconfig")
+    parser.add_argument("--client", action="append", required=True, metavar="ORGANIZATION=COMMAND")
+    parser.add_argument("--on-node", metavar="COMMAND", help="with {node} and {script}")
+    parser.add_argument("--set-record", metavar="COMMAND", help="sets the A record of {host} to {address}")
+    parser.add_argument("--wait", type=float, default=45.0, help="seconds between a fault and its diagnosis")
+    options = parser.parse_intermixed_args()
+    target = Target(options)
+    if failing := send(options):
+        sys.exit(f"These clients fail without a fault: {', '.join(sorted(failing))}.")
+    for title, faults in (("known faults", KNOWN),):
+        results = []
+        for name in (name for name in faults if name in (options.faults or faults)):
+            try:
+                results.append(try_fault(target, name, faults[name]))
+            except NotRunError as error:
+                print(f"{name}: not run ({error})")
+        false_greens, right, silent = (sum(result[index] for result in results) for index in range(3))
+        print(f"\n{len(results)} {title}: {false_greens} false green, {right} right causes, {silent} silent in time\n")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,52 @@
+"""What `status` and `diagnose` know so far, on a terminal. The result replaces it.
+
+It shows counts and outages, but never a sign of success, because the checks have not ended.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+from bevel_tui.output.text_stream import is_dumb, is_terminal
+from bevel_tui.views.state_labels import clean
+
+if TYPE_CHECKING:
+    from bevel_tui.records.snapshot import Snapshot
+
+
+@contextmanager
+def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
+    """Yield a function that shows an incomplete snapshot on stderr. None if that is no terminal."""
+    if not is_terminal(sys.stderr) or is_dumb(os.environ):
+        yield None
+        return
+    from rich.console import Console
+    from rich.live import Live
+    from rich.text import Text
+
+    console = Console(stderr=True)
+    first = Text("Reading the clusters ...")
+    with Live(first, console=console, transient=True, auto_refresh=False, redirect_stdout=False) as live:
+        live.refresh()
+        yield lambda snapshot: live.update(Text("\n".join(map(clean, describe_progress(snapshot)))), refresh=True)
+
+
+def describe_progress(snapshot: Snapshot) -> Iterator[str]:
+    """The lines about an incomplete snapshot."""
+    from bevel_tui.diagnosis.health.judge import judge_health
+
+    is_read = all(cluster.access.state != "connecting" for cluster in snapshot.clusters)
+    for network in snapshot.networks:
+        health = judge_health(snapshot, network)
+        is_known = is_read and bool(health.stopped or health.blocked or health.broken_links)
+        yield f"Network {network.name} ({network.platform})"
+        yield f"Ledger  {health.sentence if is_known and health.answer != 'unknown' else 'asking the nodes ...'}"
+        for cluster in (cluster for cluster in snapshot.clusters if cluster.cluster in network.clusters):
+            states = [state.state for state in health.nodes if state.cluster == cluster.cluster]
+            count = f"{states.count('ready')} of {len(states)} ledger nodes ready"
+            yield f"  {cluster.cluster}: {count if cluster.access.state == 'ok' else cluster.access.state}"
+    yield f"Checking ... {len(snapshot.checks)} results so far" if snapshot.networks else "Reading the clusters ..."
