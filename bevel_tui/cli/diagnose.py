@@ -97,7 +97,7 @@ def get_snapshot(
 ) -> tuple[Snapshot, str | None]:
     """The snapshot from a file, or a new one, and the name of the preset's network. Raises BevelError, or UsageError if
     both are given."""
-    from bevel_tui.output.status_preview import open_preview
+    from bevel_tui.cli.common.status_preview import open_preview
 
     contexts, namespaces = options.named_contexts(), options.named_namespaces()
     if file is not None:

@@ -235,7 +235,8 @@ class PlannedEndpoint:
 class NetworkFacts:
     """A network from the ConfigMaps of its clusters or from a preset. `document` is the applied Network as YAML;
     references replace its secrets. `clusters` maps the names of its clusters in the snapshot to contexts.
-    `other_contexts` are those that differ from `document`, as ``cluster=context`` for the option --context."""
+    `other_contexts` are those that differ from `document`, as ``cluster=context`` for the option --context.
+    `needed_voters` is the quorum by role, if the ledger still lists voters that the preset has lost."""
 
     name: str
     platform: str = ""
@@ -247,6 +248,7 @@ class NetworkFacts:
     steps: tuple[PlannedStep, ...] = ()
     endpoints: tuple[PlannedEndpoint, ...] = ()
     other_contexts: tuple[str, ...] = ()
+    needed_voters: Mapping[str, int] = field(default_factory=dict)
 
     def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
         """The endpoints of one node."""

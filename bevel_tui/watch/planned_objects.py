@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.network.history import Past, of_data, resolve_network
+from bevel_tui.network.membership import list_absent_members, list_memberships
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
@@ -81,6 +82,11 @@ def build_network_facts(network: Network, document: str, founding: Mapping[str, 
         domains,
         steps,
         endpoints,
+        needed_voters={
+            membership.role: membership.needed
+            for membership in (list_memberships(past) if past else ())
+            if membership.keeps_leavers and list_absent_members(membership, network)
+        },
     )
 
 

@@ -7,7 +7,7 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.logs.log_lines import select_complaints
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
-from bevel_tui.diagnosis.rules.workloads import Call
+from bevel_tui.diagnosis.rules.workloads import explain_failed_call
 from tests.diagnosis.recorded_cluster import read_cluster
 from tests.diagnosis.reported import builders
 from tests.diagnosis.reported.checks import NO_TLS
@@ -48,7 +48,7 @@ def test_complete_paraphrase_has_no_quotation():
     ],
 )
 def test_webhook_that_answers_is_not_reported_as_down(reason, remedy):
-    call = Call.of(CALL + reason, "hook.example.test")
+    call = explain_failed_call(CALL + reason, "hook.example.test")
     assert reason in call.cause and "not responding" not in call.cause
     assert remedy in call.remedy
 

@@ -210,3 +210,74 @@ def test_the_line_says_that_a_lost_node_stops_nothing():
     (line,) = list_ledger_lines(replace(snapshot, checks=(failed,)))
     assert (line.status, line.facts["answer"]) == ("failed", "yes")
     assert line.summary == "takes transactions, but validator-1 of bank is not ready"
+
+
+HEALTHY = fabric_pages(each(2, 2), each(3))
+
+
+def read_line(snapshot):
+    (line,) = list_ledger_lines(snapshot)
+    return line.status, line.facts["answer"], line.facts.get("not-from", "")
+
+
+def fail_check(network, check_id, organization):
+    """A failed check for each endpoint of the organization's nodes that carries transactions."""
+    endpoints = [e for e in network.endpoints if e.organization == organization and e.id.endswith(("/rpc", "/grpc"))]
+    return tuple(
+        CheckResult(id=check_id, cluster=e.cluster, target=e.host, status="failed", summary="broken") for e in endpoints
+    )
+
+
+@pytest.mark.parametrize(
+    ("node", "answer"), [("cc-assets of carrier", "no"), ("orderer1 of maker", "yes"), ("peer0 of carrier", "no")]
+)
+def test_a_silent_program_is_the_one_root_cause(node, answer):
+    snapshot = take(describe(*TWO), HEALTHY, hung=[node])
+    assert read_line(snapshot)[:2] == ("failed", answer)
+    (root,) = diagnose(snapshot).roots
+    assert root.code == "POD-HUNG" and node.split()[0] in root.name
+
+
+def test_a_server_that_was_not_asked_is_unknown():
+    snapshot = take(describe(*TWO), HEALTHY)
+    denied = [replace(one, state="unasked", detail="no pods/portforward") for one in snapshot.answers]
+    (line,) = list_ledger_lines(replace(snapshot, answers=tuple(denied)))
+    assert line.facts["answer"] == "unknown" and "pods/portforward" in line.summary
+
+
+def test_an_answer_does_not_outlive_a_restart():
+    snapshot = take(describe(*TWO), HEALTHY, hung=["cc-assets of carrier"])
+    snapshot.cluster("west").find("Pod", "carrier-net", "cc-assets-0")["metadata"]["uid"] = "new"
+    assert read_line(snapshot)[1] == "unknown"
+
+
+@pytest.mark.parametrize(("since", "line"), [(4.0, ("failed", "yes", "carrier")), (1.0, ("ok", "yes", ""))])
+def test_only_a_peer_that_stays_behind_shows_a_cut(since, line):
+    snapshot = take(describe(*TWO), HEALTHY)
+    figures = tuple(replace(f, height=7, since=since) if f.cluster == "west" else f for f in snapshot.ledgers)
+    snapshot = replace(snapshot, ledgers=figures)
+    assert read_line(snapshot) == line
+    assert judge_links(snapshot) == {("west", "east"): line[0], ("east", "west"): "ok"}
+
+
+@pytest.mark.parametrize(("check_id", "for_all"), [("route-object", "no"), ("dns-resolves", "unknown")])
+def test_a_broken_way_stops_only_its_own_organization(check_id, for_all):
+    network = describe(*BESU)
+    snapshot = take(network, besu_pages(each(5, 5), each(3, 3)))
+    one, other = (fail_check(network, check_id, name) for name in ("fund", "bank"))
+    assert read_line(replace(snapshot, checks=one)) == ("failed", "yes", "fund")
+    assert read_line(replace(snapshot, checks=one + other))[1] == for_all
+
+
+def test_the_link_nearest_to_the_ledger_is_the_broken_one():
+    network = describe(*TWO)
+    checks = fail_check(network, "dns-resolves", "carrier") + fail_check(network, "route-object", "carrier")
+    for hung, link in (([], "route"), (["peer0 of carrier"], "program")):
+        (broken,) = judge_health(replace(take(network, HEALTHY, hung=hung), checks=checks), network).broken_links
+        assert broken.link == link
+
+
+def test_voters_that_have_left_still_count():
+    network = describe("quorum", ("bank", "east", 4, 0))
+    for needed, answer in ((4, "yes"), (5, "no")):
+        assert judge(take(replace(network, needed_voters={"validator": needed}), None))[0] == answer

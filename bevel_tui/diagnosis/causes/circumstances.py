@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import extend_cause, get_advice, lacks_remedy, replace_remedy
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
@@ -20,6 +19,7 @@ from bevel_tui.diagnosis.rules.failing_containers import find_unusual_warning, h
 from bevel_tui.diagnosis.rules.log_patterns import CONNECTIONS
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, get_labels, get_name, get_spec, get_status
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: maximum age of events in seconds
@@ -45,20 +45,13 @@ _LONGEST_BACKOFF = 360.0
 _GENERATED_SUFFIX = re.compile(r"-[a-z0-9]{5}$")
 
 
-class Circumstance(NamedTuple):
-    """A sentence for a finding's cause. A `remedy` replaces that of the finding."""
-
-    sentence: str
-    remedy: str = ""
-
-
 def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
     """Extend the causes of findings, and correct the remedies that the new facts contradict."""
     for finding in findings:
         extended = finding
         for find in _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ():
             if circumstance := find(snapshot, extended):
-                extended = extend_cause(extended, f"{circumstance.sentence.rstrip('.')}.")
+                extended = extend_cause(extended, f"{circumstance.cause.rstrip('.')}.")
                 if circumstance.remedy:
                     extended = replace_remedy(extended, circumstance.remedy)
         yield extended
@@ -101,7 +94,7 @@ def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, st
     return index
 
 
-def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The evictions of a Job's pods, or of a StatefulSet's earlier pods, which had the same name."""
     removals = _index_removals(snapshot).get((finding.kind, finding.namespace, finding.name))
     if not removals or finding.code == "POD-EVICT":
@@ -111,14 +104,12 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance 
     sentence = f"{subject} removed ({_quote_event(removals[-1])})"
     if removals[-1].get("reason") == "Preempted":
         advice = "To protect the pod from those with a higher priority, give it a higher PriorityClass."
-        return Circumstance(sentence, get_advice(finding) + f" {advice}")
+        return Problem(sentence, get_advice(finding) + f" {advice}")
     if count == 1 or finding.code not in _UNFINISHED:
-        return Circumstance(sentence)
+        return Problem(sentence)
     if removals[-1].get("type") == "Warning":  # the kubelet's evictions cannot be prevented
-        return Circumstance(
-            sentence, "Free up the resource in the message, or raise the pod's request or limit for it."
-        )
-    return Circumstance(
+        return Problem(sentence, "Free up the resource in the message, or raise the pod's request or limit for it.")
+    return Problem(
         sentence,
         "Exclude the pods from the program that evicts them, so that they have time to start or finish (Karpenter: the "
         "annotation karpenter.sh/do-not-disrupt; descheduler: evictableNamespaces; vertical autoscaler: updateMode Initial).",
@@ -129,7 +120,7 @@ def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Object:
     return snapshot.find("Pod", finding.namespace, finding.name) or {}
 
 
-def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A template that has not reached a failing pod. Kubernetes does not replace a StatefulSet's pod that is not ready
     (kubernetes/kubernetes#67250)."""
     if finding.code in {"POD-LOG", "POD-TERMINATING"}:
@@ -147,7 +138,7 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Circums
         reason, step = f", whose partition {partition} excludes it", "lower the partition, then delete the pod"
     else:
         reason, step = "", "delete the pod"
-    return Circumstance(
+    return Problem(
         f"The pod has an earlier template than {kind} {workload_name}{reason}",
         f"If the current template corrects the problem, {step}. Otherwise: " + get_advice(finding),
     )
@@ -158,29 +149,29 @@ def _has_earlier_revision(pod: Object, stateful_set: Object) -> bool:
     return len(revisions - {None}) == 2 and get_name(pod).rpartition("-")[2].isdigit()
 
 
-def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A warning about a pod that may show why its lookups or connections fail, or why its volume is not mounted in time."""
     is_unexplained_mount = finding.code == "MOUNT-FAIL" and lacks_remedy(finding)
     if finding.code not in CONNECTIONS and not is_unexplained_mount:
         return None
     warning = find_unusual_warning(snapshot, _find_pod(snapshot, finding))
-    return Circumstance(f"Kubernetes warns: {warning}", find_remedy(warning) or UNKNOWN_EVENT) if warning else None
+    return Problem(f"Kubernetes warns: {warning}", find_remedy(warning) or UNKNOWN_EVENT) if warning else None
 
 
-def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A pod that asks the name server of its node for the name of a Service."""
     lookup = find_failed_lookup(finding)
     if lookup is None or ".svc" not in lookup.host:
         return None
     if get_spec(_find_pod(snapshot, finding)).get("dnsPolicy") != "Default":
         return None
-    return Circumstance(
+    return Problem(
         "The pod uses its node's name server (hostNetwork or dnsPolicy), which does not know the names of Services",
         "Set dnsPolicy: ClusterFirstWithHostNet in the pod.",
     )
 
 
-def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A Service with a cluster IP whose full name does not resolve. Its name does not depend on its pods."""
     match = _SERVICE_LOOKUP.search(finding.facts.quotation) if finding.code == "POD-RESOLVE" else None
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None
@@ -191,13 +182,13 @@ def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Cir
     is_new = age(snapshot, service["metadata"].get("creationTimestamp")) < _LONGEST_BACKOFF
     if is_new or _find_node_resolver(snapshot, finding):
         return None
-    return Circumstance(
+    return Problem(
         f"Service {match['namespace']}/{match['service']} exists, so the pod's name server does not serve the cluster domain {match['domain']}",
         "Compare the domain and the name server with /etc/resolv.conf in the pod. If the cluster has another domain, use it, or omit the domain.",
     )
 
 
-def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The report of a node that has killed a process, for a container that was killed without exceeding its limit."""
     pod = _find_pod(snapshot, finding)
     if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
@@ -205,7 +196,7 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Circum
     node_name = get_spec(pod).get("nodeName")
     for event in reversed(_list_recent_events(snapshot, "Node", NODE_MEMORY)):
         if _subject_of(event).get("name") == node_name:
-            return Circumstance(
+            return Problem(
                 f"Node {node_name} has killed a process for lack of memory ({_quote_event(event)})",
                 "Compare the memory that the node's pods use (kubectl top pods -A) with their requests and limits. Give this pod "
                 "a request that covers its use, and limit the pods that use much more than they request.",
@@ -213,23 +204,23 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Circum
     return None
 
 
-def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The newest warning about a node with a problem. The kubelet's events do not have the node's uid."""
     for event in reversed(_list_recent_events(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
         is_unusual = event.get("type") == "Warning" and event.get("reason") not in _USUAL_FOR_NODES
         if is_unusual and _subject_of(event).get("name") == finding.name:
-            return Circumstance(f"Node {finding.name} also reports {_quote_event(event)}")
+            return Problem(f"Node {finding.name} also reports {_quote_event(event)}")
     return None
 
 
-def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Circumstance | None:
+def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The ScaledObject that has scaled a workload to zero, and would do so again."""
     for event in _list_recent_events(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
         target = _DEACTIVATED.search(str(event.get("message")))
         if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
             scaler = f"ScaledObject {_subject_of(event).get('name')}"
             remedy = f"Set minReplicaCount to 1 in {scaler}, or delete it."
-            return Circumstance(f"KEDA has scaled it down for {scaler}", remedy)
+            return Problem(f"KEDA has scaled it down for {scaler}", remedy)
     return None
 
 

@@ -53,10 +53,19 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     is_changing = at_work(snapshot, network.name)
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
         return Health("no", "no node is installed", states)
+    shape = replace(shape, services=tuple(_count_listed_voters(network, service) for service in shape.services))
     health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, states))
     if is_changing and (health.answer != "yes" or health.cuts or health.blocked):
         return Health("unknown", "a run of bevel-tui is changing the network", states)
     return health
+
+
+def _count_listed_voters(network: NetworkFacts, service: Service) -> Service:
+    """Some ledgers keep counting the voters that have left."""
+    if service.kind != "consensus" or service.channel:
+        return service
+    needed = network.needed_voters.get(next(service.quorum.list_nodes()).role, 0)
+    return replace(service, quorum=replace(service.quorum, needed=max(needed, service.quorum.needed)))
 
 
 def _judge_paths(

@@ -56,7 +56,8 @@ class ServiceJudge:
         if not service.quorum.is_met(self._possible):
             down = [state for state in self.list_states(service) if state.state == "down"]
             subject = f"{service.name} lacks {'endorsers' if service.kind == 'endorsement' else 'its quorum'}"
-            return Verdict("no", f"{describe_failures(down)}, so {subject}", tuple(down))
+            cause = describe_failures(down) if down else "voters that it still lists were removed"
+            return Verdict("no", f"{cause}, so {subject}", tuple(down))
         if service.kind == "consensus":
             return self._judge_consensus(service)
         senders = {state.node.organization: state.cluster for state in self._list_peers(service)}

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
@@ -33,6 +32,7 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds for which an unready pod of a StatefulSet is normal
@@ -216,7 +216,7 @@ def _refusal_finding(snapshot: ClusterSnapshot, kind: str, obj: Object, refusal:
     if refusal is _OTHER:
         remedy = find_remedy(message) or remedy
     elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):
-        call = Call.of(message, hook["webhook"], _describe_webhook_config(snapshot, hook["webhook"]))
+        call = explain_failed_call(message, hook["webhook"], _describe_webhook_config(snapshot, hook["webhook"]))
         why, remedy = call.cause, call.remedy
     return make_finding(
         refusal.code,
@@ -244,61 +244,54 @@ def _describe_webhook_config(snapshot: ClusterSnapshot, hook: str) -> str:
     return next((f" ({kind} {config_name})" for kind, config_name in _find_webhook_configs(snapshot, f'"{hook}"')), "")
 
 
-class Call(NamedTuple):
+def explain_failed_call(message: str, hook: str, config: str = "") -> Problem:
     """The reason why the API server could not call a webhook: an untrusted certificate, a timeout, a wrong answer, or no answer.
-    Only the last one means that the webhook is down."""
 
-    code: str
-    cause: str
-    remedy: str
-
-    @staticmethod
-    def of(message: str, hook: str, config: str = "") -> Call:
-        """Determine the reason from the API server's message [apiserver: NewCallWebhookError; Go: crypto/x509,
-        net/http]."""
-        reason = extract_core_message(_CALL.sub("", message))
-        if "certificate has expired" in message:
-            return Call(
-                "WH-TRUST",
-                f"the certificate for webhook {hook}{config} has expired ({reason})",
-                "Renew the certificate and the caBundle.",
-            )
-        if "insecure algorithm" in message:
-            return Call(
-                "WH-TRUST",
-                f"the API server rejects the signature algorithm of the certificate for webhook {hook}{config}: {reason}",
-                "Renew the webhook's certificate with a SHA-256 signature.",
-            )
-        if "unknown authority" in message:
-            return Call(
-                "WH-TRUST",
-                f"the caBundle for webhook {hook}{config} does not match its server's certificate",
-                "Store the webhook server's CA in caBundle (restart the software that maintains it, such as cert-manager), "
-                "or delete the configuration if the software was uninstalled.",
-            )
-        if "x509" in message or "tls: " in message:
-            return Call(
-                "WH-TRUST",
-                f"the TLS connection to webhook {hook}{config} fails: {reason}",
-                "Check that the webhook serves TLS on its Service's port. Its certificate must come from the CA in caBundle, and have "
-                "the subject alternative name (SAN) SERVICE.NAMESPACE.svc.",
-            )
-        if re.search(r"deadline exceeded|(?<![?&])timeout", message, re.IGNORECASE):
-            return Call(
-                "WH-TIMEOUT",
-                f"webhook {hook}{config} did not respond in time",
-                "Allow connections from the control plane to the port that the webhook's pods listen on (private "
-                "clusters need a firewall rule), and check the load on the pods.",
-            )
-        if not re.search(expand_pattern("<<no-response>>"), reason):
-            remedy: str = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
-            return Call("WL-CREATE", f"the call to webhook {hook}{config} fails: {reason}", remedy)
-        remedy = "Start its pods. If they are ready, check the port of its Service. If its software was uninstalled, delete the webhook configuration."
-        if "No agent available" in message:
-            remedy = "The API server reaches pods through Konnectivity, which has no running agent. Check the konnectivity-agent pods in kube-system."
-        elif not re.search(r"no endpoints|connection refused|not found", message):
-            remedy = "Check that its pods are ready, and that the control plane can connect to them. In an overlay network, they may need hostNetwork: true."
-        return Call("WH-DOWN", f"webhook {hook}{config} is not responding: {extract_core_message(message)}", remedy)
+    Only the last one means that the webhook is down [apiserver: NewCallWebhookError; Go: crypto/x509, net/http].
+    """
+    reason = extract_core_message(_CALL.sub("", message))
+    if "certificate has expired" in message:
+        return Problem(
+            f"the certificate for webhook {hook}{config} has expired ({reason})",
+            "Renew the certificate and the caBundle.",
+            code="WH-TRUST",
+        )
+    if "insecure algorithm" in message:
+        return Problem(
+            f"the API server rejects the signature algorithm of the certificate for webhook {hook}{config}: {reason}",
+            "Renew the webhook's certificate with a SHA-256 signature.",
+            code="WH-TRUST",
+        )
+    if "unknown authority" in message:
+        return Problem(
+            f"the caBundle for webhook {hook}{config} does not match its server's certificate",
+            "Store the webhook server's CA in caBundle (restart the software that maintains it, such as cert-manager), "
+            "or delete the configuration if the software was uninstalled.",
+            code="WH-TRUST",
+        )
+    if "x509" in message or "tls: " in message:
+        return Problem(
+            f"the TLS connection to webhook {hook}{config} fails: {reason}",
+            "Check that the webhook serves TLS on its Service's port. Its certificate must come from the CA in caBundle, and have "
+            "the subject alternative name (SAN) SERVICE.NAMESPACE.svc.",
+            code="WH-TRUST",
+        )
+    if re.search(r"deadline exceeded|(?<![?&])timeout", message, re.IGNORECASE):
+        return Problem(
+            f"webhook {hook}{config} did not respond in time",
+            "Allow connections from the control plane to the port that the webhook's pods listen on (private "
+            "clusters need a firewall rule), and check the load on the pods.",
+            code="WH-TIMEOUT",
+        )
+    if not re.search(expand_pattern("<<no-response>>"), reason):
+        remedy: str = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
+        return Problem(f"the call to webhook {hook}{config} fails: {reason}", remedy, code="WL-CREATE")
+    remedy = "Start its pods. If they are ready, check the port of its Service. If its software was uninstalled, delete the webhook configuration."
+    if "No agent available" in message:
+        remedy = "The API server reaches pods through Konnectivity, which has no running agent. Check the konnectivity-agent pods in kube-system."
+    elif not re.search(r"no endpoints|connection refused|not found", message):
+        remedy = "Check that its pods are ready, and that the control plane can connect to them. In an overlay network, they may need hostNetwork: true."
+    return Problem(f"webhook {hook}{config} is not responding: {extract_core_message(message)}", remedy, code="WH-DOWN")
 
 
 def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -309,7 +302,7 @@ def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> 
         if match is None or snapshot.now - (last_seen(event) or 0.0) > _FRESH or _is_resolved(snapshot, event):
             continue
         for kind, config_name in _find_webhook_configs(snapshot, message):
-            call = Call.of(message, match["webhook"])
+            call = explain_failed_call(message, match["webhook"])
             if call.code == "WH-TRUST" or (
                 call.code == "WH-TIMEOUT" and not _has_dead_webhook(snapshot, kind, config_name)
             ):
