@@ -38,15 +38,17 @@ def _name_release(step: ReleaseStep) -> str:
 async def render_manifests(
     network: Network, step: ReleaseStep, options: RunOptions, *, progress: Callable[[str], None]
 ) -> list[Object]:
-    """The objects of a release, with secrets masked. No cluster is read. `progress` gets sentences about downloads.
+    """The objects of a release, with secrets masked. No cluster is read, so braces describe what only it knows. `progress` gets sentences about downloads.
 
     Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
     """
     from bevel_tui.deploy.backends import choose_charts
     from bevel_tui.helm.choose_driver import choose
     from bevel_tui.helm.render_release import render_release
+    from bevel_tui.plan.route_chart import name_listeners
     from bevel_tui.records.masking.object_masking import mask_object
 
+    step = name_listeners(step, lambda need: f"{{gateway: listener on port {need.port}}}")
     charts = choose_charts(network, options, {})
     charts.report_to(progress)
     return [mask_object(manifest) for manifest in await render_release(step, charts, await choose(options.helm))]

@@ -62,6 +62,17 @@ async def read_planned_claims(
     get: Callable[[ObjectRef], Awaitable[dict[str, Any] | None]], step: ReleaseStep
 ) -> list[PlannedClaim]:
     """Return the claims of a release's StatefulSets, if a preset can set their sizes. Raises the errors of `get`."""
+    return list_planned_claims(step, {ref: await get(ref) for ref in list_claim_refs(step)}.get)
+
+
+def list_claim_refs(step: ReleaseStep) -> list[ObjectRef]:
+    """Return the objects that `list_planned_claims` asks for."""
+    claims = list_planned_claims(step, lambda _: None)
+    return list(dict.fromkeys(ref for planned in claims for ref in (planned.stateful_set, planned.ref)))
+
+
+def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | None]) -> list[PlannedClaim]:
+    """Like `read_planned_claims`, from objects that were read before. Pure."""
     if not any(step.chart in record.volumes for record in PLATFORMS.values()):
         return []
     claims, namespace = [], step.namespace
@@ -69,15 +80,13 @@ async def read_planned_claims(
         if manifest["kind"] != "StatefulSet":
             continue
         stateful_set = ObjectRef("apps/v1", "StatefulSet", get_name(manifest), namespace)
-        running = await get(stateful_set)
+        running = get(stateful_set)
         installed = {get_name(each): each for each in get_spec(running or {}).get("volumeClaimTemplates") or ()}
         for template in list_claims(manifest):
             for ordinal in range(int(get_spec(manifest).get("replicas", 1))):
                 name = f"{get_name(template)}-{stateful_set.name}-{ordinal}"
                 ref = ObjectRef("v1", "PersistentVolumeClaim", name, namespace)
-                claims.append(
-                    PlannedClaim(ref, stateful_set, template, installed.get(get_name(template)), await get(ref))
-                )
+                claims.append(PlannedClaim(ref, stateful_set, template, installed.get(get_name(template)), get(ref)))
     return claims
 
 
@@ -91,10 +100,14 @@ async def find_class_to_change(client: Cluster, planned: PlannedClaim) -> Object
         if error.status != 403:
             raise
         return None
-    if storage_class is None or storage_class.get("allowVolumeExpansion"):
-        return None
+    return ref if storage_class is not None and is_fixed_chart_class(storage_class) else None
+
+
+def is_fixed_chart_class(storage_class: Object) -> bool:
+    """Whether a chart of Bevel has created a StorageClass, and it does not allow expansion."""
     release = get_annotations(storage_class).get("meta.helm.sh/release-name")
-    return ref if release and name.endswith(f"storage-{release}") else None
+    is_of_chart = bool(release) and get_name(storage_class).endswith(f"storage-{release}")
+    return is_of_chart and not storage_class.get("allowVolumeExpansion")
 
 
 async def expand_claims(client: Cluster, claims: Iterable[PlannedClaim]) -> None:

@@ -1,6 +1,6 @@
 """A Gateway of the Gateway API that the cluster already has. bevel-tui attaches routes to it, and never changes it.
 
-A route names its listener by port, so that a plan needs no knowledge of the cluster.
+A plan names each listener by its port, so that it needs no knowledge of the cluster. A deployment adds the listener's name.
 """
 
 from __future__ import annotations

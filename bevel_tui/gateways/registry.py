@@ -64,7 +64,7 @@ class RouteWriter(Protocol):
         ...
 
     def build_route(self, need: RouteNeed, gateway: str) -> list[Object]:
-        """Return the objects that lead one endpoint through the gateway with this name."""
+        """Return the objects that lead one endpoint through the gateway with this name. The route comes first."""
         ...
 
 

@@ -7,7 +7,7 @@ contain the gateway's type, so that the routes of two gateways exist side by sid
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import Any
 
@@ -19,6 +19,7 @@ from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES, is_chart_route
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, namespace_id, release_id
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.route_needs import RouteNeed
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
@@ -27,6 +28,10 @@ from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
 
 NAME, VERSION = "ledger-routes", "1.0.0"
 behaviours = {NAME: describe_pods(VERSION)}
+#: [cilium: operator/pkg/model/ingestion/gateway.go, toTLSRoutes; issues 45050 and 45925]
+_LISTENER_NAMES = Correction(
+    "listener-names", "Cilium 1.19 attaches a route that names only a port to every listener of the Gateway."
+)
 
 
 def replace_chart_routes(network: Network, steps: list[Step], *, is_moved: bool) -> list[Step]:
@@ -127,11 +132,24 @@ def list_needs(step: ReleaseStep) -> list[RouteNeed]:
     return [RouteNeed(**route) for route in step.values.get("routes", ())] if step.chart == NAME else []
 
 
+def name_listeners(step: ReleaseStep, find_name: Callable[[RouteNeed], str | None]) -> ReleaseStep:
+    """Return a release whose routes on a Gateway name their listeners. Other releases stay as they are."""
+    if not list_needs(step) or step.values["type"] != "gateway-api":
+        return step
+    names = {need.name: name for need in list_needs(step) if (name := find_name(need))}
+    return mark_correction(
+        _LISTENER_NAMES, step, replace(step, values={**step.values, "listeners": names}) if names else step
+    )
+
+
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """Return all objects of the chart."""
     objects: list[Object] = []
     for need in list_needs(step):
-        objects += load_route_writer(step.values["type"]).build_route(need, step.values["gateway"])
+        route, *others = load_route_writer(step.values["type"]).build_route(need, step.values["gateway"])
+        if listener := step.values.get("listeners", {}).get(need.name):
+            route["spec"]["parentRefs"][0]["sectionName"] = listener
+        objects += [route, *others]
     if "ingress" in step.values:
         metadata = manifest_builders.meta(step.release, str(step.namespace))
         objects.append(policy_chart.build_network_policy(metadata, step.values["ingress"]))

@@ -8,12 +8,12 @@ the namespace `default` stands in for it.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.deploy.admission.obstacle import Obstacle
+from bevel_tui.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.deploy.admission.planned_workloads import (
     WORKLOADS,
     PlannedRelease,
@@ -30,6 +30,7 @@ from bevel_tui.diagnosis.messages.admission_refusals import (
     find_refusal,
 )
 from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.running.running import Question
 from bevel_tui.records.objects import MutableObject, Object, get_name, get_spec
 from bevel_tui.records.shell import kubectl
 
@@ -51,14 +52,32 @@ class _Denial:
     account: str
 
 
+@dataclass(frozen=True, slots=True)
+class DryRunsOf(Question["DryRun"]):
+    """The dry runs, in `namespace`, of the releases that are planned for the namespaces in `planned`."""
+
+    cluster: str
+    namespace: str
+    planned: tuple[str, ...]
+
+
+async def try_releases(access: Access, question: DryRunsOf, releases: Iterable[PlannedRelease]) -> DryRun:
+    """Answer `DryRunsOf`. Raises ApiError if the cluster does not respond."""
+    trials = _Trials(access, question.namespace)
+    await trials.try_releases(
+        each for each in releases if each.step.cluster == access.name and each.step.namespace in question.planned
+    )
+    return DryRun(access.name, access.context, question.namespace, trials.admitted, tuple(trials.denials))
+
+
 @dataclass(slots=True)
-class DryRun:
-    """The dry runs for one namespace. `admitted` has the pods with the server's defaults, by model and workload name."""
+class _Trials:
+    """Sends the requests for one namespace."""
 
     access: Access
     namespace: str
     admitted: dict[tuple[str, str], Object] = field(default_factory=dict)
-    _denials: list[_Denial] = field(default_factory=list)
+    denials: list[_Denial] = field(default_factory=list)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
 
     async def try_releases(self, releases: Iterable[PlannedRelease]) -> None:
@@ -107,13 +126,24 @@ class DryRun:
             depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
             is_passing = "failed calling webhook" in message or (refusal is None and status == 422)
             is_certain = not is_passing and not (missing_account and depends_on_account)
-            self._denials.append(_Denial(release.step.id, subject, message, refusal, is_certain, account))
+            self.denials.append(_Denial(release.step.id, subject, message, refusal, is_certain, account))
         return None
+
+
+@dataclass(frozen=True, slots=True)
+class DryRun:
+    """The answers for one namespace. `admitted` has the pods with the server's defaults, by model and workload name."""
+
+    cluster: str
+    context: str
+    namespace: str
+    admitted: Mapping[tuple[str, str], Object]
+    denials: tuple[_Denial, ...]
 
     def list_obstacles(self, planned: Sequence[str] = ()) -> Iterator[Obstacle]:
         """Yield one obstacle for each policy that has refused something. `planned` are namespaces that this one stands in for."""
         groups: dict[tuple[str, str], list[_Denial]] = {}
-        for denial in sorted(self._denials, key=lambda denial: (denial.step, denial.subject)):
+        for denial in sorted(self.denials, key=lambda denial: (denial.step, denial.subject)):
             match = denial.refusal.words.search(denial.message) if denial.refusal else None
             parts = match.groupdict() if match else {}
             code = denial.refusal.code if denial.refusal else "QUOTA" if "quota" in denial.message else "WL-CREATE"
@@ -123,10 +153,8 @@ class DryRun:
                 yield self._describe(code, denials, self.namespace)
             elif code not in ("QUOTA", "LIMIT"):  # these belong to the trial namespace
                 obstacle = self._describe(code, denials, planned[0])
-                cause = (
-                    f"{obstacle.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
-                )
-                yield Obstacle(code, obstacle.cluster, obstacle.step, cause, obstacle.remedy, is_certain=False)
+                cause = f"{obstacle.problem.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
+                yield replace(obstacle, problem=replace(obstacle.problem, cause=cause, severity="warning"))
 
     def _describe(self, code: str, denials: Sequence[_Denial], namespace: str) -> Obstacle:
         # the level must admit all pods of the namespace
@@ -135,18 +163,16 @@ class DryRun:
         if worst.refusal is not None:
             why, remedy, arguments = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
             if code == "POD-SCC":
-                remedy += f" To allow it, run: {kubectl(self.access.context)} -n {namespace} {arguments}"
+                remedy += f" To allow it, run: {kubectl(self.context)} -n {namespace} {arguments}"
             elif code == "POD-SECURITY":
-                remedy += f" To set the label, run: {kubectl(self.access.context)} {arguments}"
+                remedy += f" To set the label, run: {kubectl(self.context)} {arguments}"
             elif "failed calling webhook" in worst.message:
                 remedy = "Check that the webhook's pods are running."
         elif (limit_range := advise_limit_range(worst.message, namespace)) is not None:
             why = "a ResourceQuota requires resources that they do not state"
-            command = limit_range.command.replace(
-                "--context CONTEXT", kubectl(self.access.context).removeprefix("kubectl ")
-            )
+            command = limit_range.command.replace("--context CONTEXT", kubectl(self.context).removeprefix("kubectl "))
             remedy = f"{limit_range.text} To create the LimitRange, run: {command}"
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
         more = f" and {len(subjects) - _NAMED} more" if len(subjects) > _NAMED else ""
         cause = f"{', '.join(subjects[:_NAMED])}{more} cannot get pods in namespace {namespace}: {why}"
-        return Obstacle(code, self.access.name, worst.step, cause, remedy, worst.is_certain)
+        return Obstacle(self.cluster, worst.step, make_problem(code, cause, remedy, is_certain=worst.is_certain))

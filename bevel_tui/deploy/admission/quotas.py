@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.deploy.admission.obstacle import Obstacle
+from bevel_tui.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, is_created_now
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import Object, find_owner, get_name, get_pod_spec, get_spec, get_status
 from bevel_tui.records.quantities import quantity
@@ -27,32 +27,28 @@ _REMEDIES = {
 }
 
 
-async def check_quotas(
-    access: Access, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Object]
+def judge_quotas(
+    running: Running, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Object]
 ) -> list[Obstacle]:
-    """Return the quotas that the changing releases of one namespace exceed. `admitted` as in `DryRun`. Raises ApiError."""
-    namespace, client = str(releases[0].step.namespace), access.client
-    quotas = await client.list("v1", "ResourceQuota", namespace)
+    """Return the quotas that the changing releases of one namespace exceed. `admitted` as in `DryRun`. Raises Forbidden."""
+    first = releases[0].step
+    namespace = running.namespace(first.cluster, first.namespace)
+    quotas = running.list(first.cluster, "v1", "ResourceQuota", namespace.name)
     # which pods a quota with scopes counts is known to the server only
-    quotas = [quota for quota in quotas if not get_spec(quota).keys() & {"scopes", "scopeSelector"}]
-    if not quotas:
+    unscoped = [quota for quota in quotas if not get_spec(quota).keys() & {"scopes", "scopeSelector"}]
+    if not unscoped:
         return []
     lasting, job = _sum_planned(releases, admitted)
-    pods, claims = (
-        await client.list("v1", "Pod", namespace),
-        await client.list("v1", "PersistentVolumeClaim", namespace),
-    )
-    lasting.subtract(_sum_replaced(releases, pods, claims))
+    lasting.subtract(_sum_replaced(releases, namespace.pods, namespace.claims))
     return [
         Obstacle(
-            "QUOTA",
-            access.name,
-            releases[0].step.id,
-            f"ResourceQuota {namespace}/{get_name(quota)} {cause}",
-            remedy,
-            is_certain,
+            first.cluster,
+            first.id,
+            make_problem(
+                "QUOTA", f"ResourceQuota {namespace.name}/{get_name(quota)} {cause}", remedy, is_certain=is_certain
+            ),
         )
-        for quota in quotas
+        for quota in unscoped
         for cause, remedy, is_certain in _compare(quota, lasting, job)
     ]
 

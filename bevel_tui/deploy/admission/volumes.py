@@ -4,46 +4,76 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
 
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.volume_expansion import (
     ALLOW_EXPANSION,
     PlannedClaim,
-    find_class_to_change,
-    read_planned_claims,
+    is_fixed_chart_class,
+    list_claim_refs,
+    list_planned_claims,
 )
-from bevel_tui.deploy.admission.obstacle import Obstacle
+from bevel_tui.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.running.capacity import is_eks_auto_mode
+from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size, list_claims
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
 from bevel_tui.records.quantities import quantity
 from bevel_tui.records.shell import kubectl, quoted
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
+#: EKS Auto Mode attaches only the volumes of its own driver, although the cluster has the class gp2
+_NOT_IN_AUTO_MODE, _AUTO_MODE_DRIVER = ("kubernetes.io/aws-ebs", "ebs.csi.aws.com"), "ebs.csi.eks.amazonaws.com"
 
 
-async def check_volumes(
-    access: Access, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
+@dataclass(frozen=True, slots=True)
+class PatchTrial(Question[str]):
+    """The API server's refusal of a merge patch (JSON) in a dry run. Empty if it accepts the patch."""
+
+    cluster: str
+    ref: ObjectRef
+    patch: str
+
+
+async def try_patch(access: Access, trial: PatchTrial) -> str:
+    """Answer a `PatchTrial`. Raises ApiError."""
+    try:
+        await access.client.try_patch(trial.ref, json.loads(trial.patch))
+    except ApiError as error:
+        if error.status not in (400, 403, 422):
+            raise
+        return error.message
+    return ""
+
+
+def judge_volumes(
+    running: Running, cluster: str, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
 ) -> list[Obstacle]:
-    """Return the obstacles for the claims of the changing releases in one cluster. Raises ApiError.
+    """Return the obstacles for the claims of the changing releases in one cluster. Pure.
 
     `former_steps` are those of the last deployment. They stand for StatefulSets that were removed without their claims.
     """
     former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
-    obstacles = []
-    missing: list[tuple[ReleaseStep, PlannedClaim]] = []
-    for step in steps:
-        for planned in await read_planned_claims(access.client.get, step):
-            if planned.claim is None and CLUSTER_CLASS in step.patches:
-                missing.append((step, planned))
-            installed = planned.installed or _find_former_template(former.get(step.id), planned)
-            if problem := _check_template(step, planned, installed) or await _check_expansion(access, planned):
-                obstacles.append(Obstacle("PVC-RESIZE", access.name, step.id, *problem))
-    if missing and (problem := await _check_class(access, missing[0][1].template)):
-        obstacles.append(Obstacle("PVC-NOSC", access.name, missing[0][0].id, *problem))
+    refs = [ref for step in steps for ref in list_claim_refs(step)]
+    objects = dict(zip(refs, apply_to_each(lambda ref: running.get(cluster, ref), refs), strict=True))
+    claims = [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
+
+    def judge_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
+        step, planned = claim
+        installed = planned.installed or _find_former_template(former.get(step.id), planned)
+        problem = _check_template(step, planned, installed) or _check_expansion(running, cluster, planned)
+        return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
+
+    obstacles = list(filter(None, apply_to_each(judge_claim, claims)))
+    missing = [(step, planned) for step, planned in claims if planned.claim is None and CLUSTER_CLASS in step.patches]
+    if missing and (problem := _check_class(running, cluster, missing[0][1].template)):
+        obstacles.append(Obstacle(cluster, missing[0][0].id, make_problem("PVC-NOSC", *problem)))
     return obstacles
 
 
@@ -77,47 +107,45 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     return None
 
 
-async def _check_expansion(access: Access, planned: PlannedClaim) -> tuple[str, str] | None:
-    """Return the cause and the remedy if the cluster would refuse the larger size of a claim. Raises ApiError."""
+def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> tuple[str, str] | None:
+    """Return the cause and the remedy if the cluster would refuse the larger size of a claim."""
     if not planned.must_grow or planned.claim is None:
         return None
-    storage_class = await find_class_to_change(access.client, planned)
+    name = str(get_spec(planned.claim).get("storageClassName") or "")
+    class_ref, is_chart_class = ObjectRef("storage.k8s.io/v1", "StorageClass", name), False
+    with suppress(Forbidden):
+        is_chart_class = bool(name) and is_fixed_chart_class(running.get(cluster, class_ref) or {})
+    ref, patch = (class_ref, ALLOW_EXPANSION) if is_chart_class else (planned.ref, planned.size_patch)
+    refusal = running.answer(PatchTrial(cluster, ref, json.dumps(patch)))
+    if not refusal:
+        return None
+    remedy = f"Keep {get_size(planned.claim)} in the preset ({_FIELDS})."
+    if is_chart_class or "must support resize" in refusal:
+        start = kubectl(running.clusters[cluster].context)
+        command = f"{start} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"
+        remedy += f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
+    return f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {refusal}", remedy
+
+
+def _check_class(running: Running, cluster: str, template: Object) -> tuple[str, str] | None:
+    """Return the cause and the remedy if the cluster lacks a working class for new claims."""
     try:
-        if storage_class is not None:
-            await access.client.try_patch(storage_class, ALLOW_EXPANSION)
-        else:
-            await access.client.try_patch(planned.ref, planned.size_patch)
-    except ApiError as error:
-        if error.status not in (400, 403, 422):
-            raise
-        remedy = f"Keep {get_size(planned.claim)} in the preset ({_FIELDS})."
-        if storage_class is not None or "must support resize" in error.message:
-            name = get_spec(planned.claim).get("storageClassName")
-            command = f"{kubectl(access.context)} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"
-            remedy += (
-                f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
-            )
+        classes = running.list(cluster, "storage.k8s.io/v1", "StorageClass")
+    except Forbidden:
+        return None
+    is_auto_mode = is_eks_auto_mode(running.list_if_allowed(cluster, "v1", "Node"))
+    usable = [each for each in classes if not (is_auto_mode and each.get("provisioner") in _NOT_IN_AUTO_MODE)]
+    wanted, names = get_spec(template).get("storageClassName"), sorted(map(get_name, usable))
+    if wanted in names or (not wanted and any(get_annotations(each).get(DEFAULT_CLASS) == "true" for each in usable)):
+        return None
+    cause = f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass"
+    if len(usable) < len(classes):
+        cause += " that works with EKS Auto Mode"
+    if names:
+        return cause, f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
+    if is_auto_mode:
         return (
-            f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {error.message}",
-            remedy,
+            cause,
+            f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and name it in `clusters[].storage.class`.",
         )
-    return None
-
-
-async def _check_class(access: Access, template: Object) -> tuple[str, str] | None:
-    """Return the cause and the remedy if the cluster lacks the class of new claims. Raises ApiError."""
-    try:
-        classes = await access.client.list("storage.k8s.io/v1", "StorageClass")
-    except ApiError as error:
-        if error.status != 403:
-            raise
-        return None
-    wanted, names = get_spec(template).get("storageClassName"), sorted(map(get_name, classes))
-    if wanted in names or (not wanted and any(get_annotations(each).get(DEFAULT_CLASS) == "true" for each in classes)):
-        return None
-    return (
-        f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass",
-        f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
-        if names
-        else "Install a storage driver with a StorageClass.",
-    )
+    return cause, "Install a storage driver with a StorageClass."

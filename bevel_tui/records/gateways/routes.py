@@ -63,6 +63,8 @@ class Route:
     allows_websocket: bool = True
     #: the IngressClass, or ``namespace/name`` of the Gateway
     gateway: str | None = None
+    #: the name of the Gateway's listener, if the object names one
+    listener: str | None = None
     #: the (namespace, name) of the Secret with which the gateway ends TLS, if the route names it
     certificate: tuple[str, str] | None = None
 
@@ -211,4 +213,10 @@ def _read_attached_route(kind: str, obj: Object) -> Iterator[Route]:
     for parent in spec.get("parentRefs") or ():
         gateway = f"{parent.get('namespace') or namespace}/{parent.get('name')}"
         for host in spec.get("hostnames") or ["*"]:
-            yield from (replace(route, host=host, gateway=gateway, port=parent.get("port")) for route in by_rule)
+            place = {
+                "host": host,
+                "gateway": gateway,
+                "port": parent.get("port"),
+                "listener": parent.get("sectionName"),
+            }
+            yield from (replace(route, **place) for route in by_rule)

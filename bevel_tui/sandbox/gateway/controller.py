@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
-from bevel_tui.records.gateways.listeners import find_listener, is_admitted, list_certificates
+from bevel_tui.records.gateways.listeners import find_listener, is_admitted, list_certificates, list_parents
 from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
 from bevel_tui.sandbox.workloads.services import balancer_addresses
@@ -57,10 +57,17 @@ def find_gateway(view: View, full_name: str | None) -> Object:
     return view.get("Gateway", namespace, name) or {}
 
 
+def find_route_listener(gateway: Object, route: Route) -> Object | None:
+    """The listener from which a route gets connections."""
+    ports = [route.port] if route.port else [each["port"] for each in list_parents(gateway, route)]
+    listeners = (find_listener(gateway, port, route.host) for port in ports)
+    return next((each for each in listeners if each and route.listener in (None, each["name"])), None)
+
+
 def judge_route(view: View, route: Route) -> str:
     """The reason in a route's condition Accepted."""
     gateway = find_gateway(view, route.gateway)
-    listener = find_listener(gateway, route.port, route.host)
+    listener = find_route_listener(gateway, route)
     if listener is None:
         return "NoMatchingParent"
     labels = {get_name(each): get_labels(each) for each in view.all("Namespace")}
@@ -71,7 +78,7 @@ def judge_route(view: View, route: Route) -> str:
 def find_certificate(view: View, route: Route) -> tuple[str, str] | None:
     """The Secret of a route's listener, if the Gateway may read it."""
     gateway = find_gateway(view, route.gateway)
-    for namespace, name in list_certificates(gateway, find_listener(gateway, route.port, route.host) or {}):
+    for namespace, name in list_certificates(gateway, find_route_listener(gateway, route) or {}):
         readers = {namespace}
         for grant in map(get_spec, view.all("ReferenceGrant", namespace)):
             if any(target.get("name", name) == name for target in grant["to"]):

@@ -14,9 +14,10 @@ from dataclasses import dataclass, replace
 from typing import Any, Literal
 
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
+from bevel_tui.records.gateways.listeners import list_parents
 from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
-from bevel_tui.sandbox.gateway.controller import find_certificate, judge_route
+from bevel_tui.sandbox.gateway.controller import find_certificate, find_gateway, judge_route
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
 from bevel_tui.sandbox.workloads.shared_state import Site
@@ -159,13 +160,22 @@ def _ingress_class(pod: Object) -> str:
 
 
 def _list_routes(view: View, door: Door) -> list[Route]:
-    return [
+    """The routes of a port. Of several for the same traffic, controllers serve the oldest, so it comes first."""
+    routes = [
         route
         for kind in GATEWAYS[door.kind].route_kinds
         for route in read_routes(kind, view.all(kind))
-        if route.gateway == door.name and door.target in ((route.port,) if route.port else (80, 443))
-        if kind not in GATEWAY_API_ROUTES or judge_route(view, route) == "Accepted"
+        if route.gateway == door.name and door.target in _list_ports(view, route)
     ]
+    return sorted(routes, key=lambda route: str(route.object["metadata"].get("creationTimestamp")))
+
+
+def _list_ports(view: View, route: Route) -> list[int]:
+    if route.kind not in GATEWAY_API_ROUTES:
+        return [route.port] if route.port else [80, 443]
+    if judge_route(view, route) != "Accepted":
+        return []
+    return [listener["port"] for listener in list_parents(find_gateway(view, route.gateway), route)]
 
 
 def _make_target(route: Route | None) -> Target | None:
