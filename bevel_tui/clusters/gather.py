@@ -9,8 +9,6 @@ from typing import Any
 
 async def gather_all(parts: Iterable[Any]) -> list[Any]:
     """Await all parts. If some fail, raise the first error after all have ended, so that no task keeps running."""
-    results = await asyncio.gather(*parts, return_exceptions=True)
-    for result in results:
-        if isinstance(result, BaseException):
-            raise result
-    return list(results)
+    tasks = [asyncio.ensure_future(part) for part in parts]
+    await asyncio.gather(*tasks, return_exceptions=True)
+    return [task.result() for task in tasks]  # an error that a part returns is a result like any other

@@ -4,19 +4,22 @@ from __future__ import annotations
 
 from contextlib import aclosing, suppress
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
+from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.dns.addresses import gateway_of
 from bevel_tui.deploy.dns.dns_step import service_of
+from bevel_tui.deploy.propose import make_command, make_proposal
 from bevel_tui.deploy.run.reachability_interface import Reach
-from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.network.model import Network
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.auto_domains import find_undecided
+from bevel_tui.plan.graph import Plan
 from bevel_tui.reachability.dns.terraform import detect_provider
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS
@@ -25,35 +28,35 @@ from bevel_tui.records.steps import DnsStep
 
 
 async def read_domain_states(
-    network: Network, options: RunOptions | None = None, *, parts: Backends | None = None
+    network: Network, options: RunOptions | None = None, *, parts: Backends | None = None, plan: Plan | None = None
 ) -> list[DomainState]:
-    """Return the state of every managed domain, in the order of the clusters. Raises BevelError."""
-    from bevel_tui.deploy.entry_points import run_of
+    """Return the state of every managed domain, in the order of the clusters. Raises BevelError.
 
-    run = run_of("check", network, None, options or RunOptions(journal=False), Cancellation(), parts)
-    steps = [step for step in run.plan.steps if isinstance(step, DnsStep) and step.managed]
+    It needs neither the network's records nor decided domains, because users ask before the first deployment.
+    """
+    options, backends, plan = options or RunOptions(), parts or Backends(), plan or build(network)
+    steps = [step for step in plan.steps if isinstance(step, DnsStep) and step.managed]
+    clusters = await connect_all(network, {step.cluster for step in steps}, options.kubeconfig, backends.connect)
     try:
-        await run.open({step.cluster for step in steps})
-        reach = run.backends.reach(run.network, run.options)
-        states_by_step: dict[str, DomainState] = {}
-
-        async def one(step: DnsStep) -> None:
-            states_by_step[step.id] = await _read_domain_state(run, reach, step)
-
-        await gather_all(one(step) for step in steps)
-        return [states_by_step[step.id] for step in steps]
+        if find_undecided(plan):
+            proposal = await make_proposal(network, clusters, make_command("read", options), options, backends)
+            network, plan = proposal.network, proposal.plan
+            steps = [step for step in plan.steps if isinstance(step, DnsStep) and step.managed]
+        reach = backends.reach(network, options)
+        return await gather_all(
+            _read_domain_state(network, plan, clusters[step.cluster], reach, step) for step in steps
+        )
     finally:
-        await close_connections(run.clusters.values())
+        await close_connections(clusters.values())
 
 
-async def _read_domain_state(run: Run, reach: Reach, step: DnsStep) -> DomainState:
-    access = run.clusters[step.cluster]
-    gateway = gateway_of(run.plan, step)
+async def _read_domain_state(network: Network, plan: Plan, access: Access, reach: Reach, step: DnsStep) -> DomainState:
+    gateway = gateway_of(plan, step)
     state = DomainState(
         cluster=step.cluster,
         domain=step.domain,
         mode=step.mode,
-        service=service_of(run.plan.steps, step) if gateway.service.kind == "Service" else None,
+        service=service_of(plan.steps, step) if gateway.service.kind == "Service" else None,
         context=access.context,
     )
     try:
@@ -80,7 +83,7 @@ async def _read_domain_state(run: Run, reach: Reach, step: DnsStep) -> DomainSta
             "records": dns_state.records,
             "changes": dns_state.changes,
             "annotations": None if gateway.address else announced,
-            "dns_provider": detect_provider(dns_state.servers, run.network.cluster(step.cluster).provider),
+            "dns_provider": detect_provider(dns_state.servers, network.cluster(step.cluster).provider),
             "servers": dict(dns_state.servers),
             "zone": dns_state.zone,
             "problem": dns_state.waiting_for,

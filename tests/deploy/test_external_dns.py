@@ -373,22 +373,16 @@ async def test_removed_domain_is_deleted_while_external_dns_still_runs(
     assert "*.east.example.com." not in names(edge)
 
 
-async def test_a_look_at_the_domains_says_it_too(edge: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    from bevel_tui.deploy import entry_points
+async def test_a_look_at_the_domains_says_it_too(edge: Any) -> None:
     from bevel_tui.deploy.dns_status import read_domain_states
 
-    whole = entry_points.run_of
-    # the plan of this world's edge, not the one that its network would have
-    monkeypatch.setattr(
-        entry_points, "run_of", lambda command, network, _, *rest: whole(command, network, edge.plan, *rest)
-    )
     await edge.run()
     edge.reach.delay = 5.0
     edge.reach.hindrance = "no external-dns runs in the cluster"
-    (state,) = await read_domain_states(edge.network, parts=edge.parts)
+    (state,) = await read_domain_states(edge.network, parts=edge.parts, plan=edge.plan)
     assert (state.ready, state.hindrance) == (False, "no external-dns runs in the cluster. Install it.")
     edge.reach.delay = 0.0
-    (state,) = await read_domain_states(edge.network, parts=edge.parts)
+    (state,) = await read_domain_states(edge.network, parts=edge.parts, plan=edge.plan)
     assert (state.ready, state.hindrance) == (True, "")
 
 
@@ -403,11 +397,11 @@ async def test_check_sees_a_filter_that_leaves_the_gateway_out(edge: Any, label:
     gateway = next(step for step in edge.plan.steps if step.id == "east/address")
 
     class Resolver:
-        async def texts(self, name: str) -> tuple[str, ...]:
+        async def texts(self, name: str, view: Any) -> tuple[str, ...]:
             return ()
 
         async def lookup(self, name: str) -> Any:
-            return SimpleNamespace(addresses=(), outcome="nxdomain")
+            return SimpleNamespace(addresses=(), outcome="nxdomain", source="authorities")
 
     access = Access("east", "east", None, east)
     result = await check_external_dns(access, "east.example.com", gateway, cast("Any", Resolver()), {})

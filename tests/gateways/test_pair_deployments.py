@@ -9,10 +9,11 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.state.other_networks import find_other_networks
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.records.events import Notice, StepFinished
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.steps import ObjectRef
@@ -88,7 +89,9 @@ async def test_former_preset_reverts_a_move_that_failed(clusters):
     moved = make_pair("besu", "haproxy", ("dns", {"mode": "external-dns"}))
     await clusters.run(api.deploy, moved, exit_code=4, budgets={"dns": 0.000001})
     assert await clusters.list_gateways() == {"emissary-ingress", "haproxy-ingress"}
-    others = await find_other_networks("neighbour", {"east": Access("east", "east", None, clusters.east)}, build)
+    east = {"east": Access("east", "east", None, clusters.east)}
+    empty = begin_observation(former.model_copy(update={"name": "neighbour"}), east)
+    others = await evaluate(lambda running: find_other_networks(running, build), empty, east)
     assert [others.used_by(build(each).step("east/gateway")) for each in (former, moved)] == ["besu", "besu"]
     await clusters.run(api.deploy, former)
     assert await clusters.list_gateways() == {"emissary-ingress"}

@@ -22,7 +22,7 @@ from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Network
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs
-from bevel_tui.plan.running.running import Forbidden, ObservedCluster, Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -72,10 +72,7 @@ async def find_obstacles(ctx: RunContext, rendered: Mapping[str, str | None] | N
         DryRunsOf: lambda question: try_releases(ctx.clusters[question.cluster], question, releases),
     }
     submission = Submission(ctx.network, ctx.plan.steps, ctx.former_steps, releases, unsettled)
-    running = Running(
-        ctx.network.name, {name: ObservedCluster(access.context) for name, access in ctx.clusters.items()}
-    )
-    obstacles = await evaluate(partial(judge_admission, submission), running, ctx.clusters, readers)
+    obstacles = await evaluate(partial(judge_admission, submission), ctx.proposal.running, ctx.clusters, readers)
     return [_mask_secrets(obstacle, ctx.tools.secrets.values()) for obstacle in obstacles]
 
 

@@ -239,9 +239,9 @@ async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, .
         try:
             zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, friends)
         except UpdateError as error:
-            if not error.passing:
-                return Result("failed", f"{error.words} [{error.code}]", error.remedy)
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(error.words,)))
+            if error.problem.is_final:
+                return Result("failed", str(error), error.problem.remedy)
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(error.problem.cause,)))
             await ctx.cancel.pause(AGAIN)
             continue
         if zone_change.outcome in ("unchanged", "found"):

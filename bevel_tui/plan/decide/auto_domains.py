@@ -16,7 +16,12 @@ from bevel_tui.network.recorded_domains import set_undecided_domains, use_record
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.gateway_service import find_gateway_service
 from bevel_tui.plan.running.running import Running, apply_to_each
-from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.gateway_addresses import (
+    UNPUBLISHABLE_REMEDY,
+    choose_addresses,
+    describe_unpublishable,
+    is_ip,
+)
 from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import (
@@ -67,7 +72,7 @@ def decide_domains(
 def choose_address(cluster: str, addresses: Iterable[str], *, simulated: bool = False) -> str:
     """Return the address of a gateway that its names will contain. Raises BevelError(GATEWAY_ADDRESS)."""
     addresses = tuple(addresses)
-    ipv4_addresses = [address for address in addresses if is_ip(address) and ":" not in address]
+    ipv4_addresses = choose_addresses([address for address in addresses if is_ip(address) and ":" not in address])
     reachable_addresses = [a for a in ipv4_addresses if simulated or not IPv4Address(a).is_loopback]
     if reachable_addresses:
         return reachable_addresses[0]
@@ -79,6 +84,10 @@ def choose_address(cluster: str, addresses: Iterable[str], *, simulated: bool = 
             "that contain this address.",
             remedy="Use a load balancer whose addresses the other clusters can reach, such as MetalLB. The command "
             "`minikube tunnel` assigns 127.0.0.1 when minikube runs in Docker on macOS or Windows. " + _OWN_DOMAIN,
+        )
+    if reason := describe_unpublishable(addresses):
+        raise BevelError(
+            Code.GATEWAY_ADDRESS, f"Cluster {cluster} gets no names: {reason}.", remedy=UNPUBLISHABLE_REMEDY
         )
     names = [address for address in addresses if not is_ip(address)]
     if names:

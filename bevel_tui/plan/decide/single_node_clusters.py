@@ -1,6 +1,6 @@
 """Clusters with one node, such as kind or minikube on a laptop, for which the defaults of production do not work.
 
-A new network gets the small size if the node lacks room; its record keeps that. A disruption budget would block the
+A new network gets the small size if the node lacks room and the cluster is surely small; its record keeps that. A disruption budget would block the
 drain for ever, because an evicted pod finds no other node. So it permits all evictions, until the first deployment after
 the cluster has grown. What the preset states stays, and so does everything if the user cannot list nodes.
 """
@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.pod_settings import has_restricted_pods
+from bevel_tui.plan.running.capacity import can_grow, is_in_cloud
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
@@ -39,7 +40,7 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
     if not has_restricted_pods(network) or network.pods.size is not None:
         return proposal
     names = [cluster.name for cluster in network.clusters if not cluster.pods.size]
-    only_nodes = apply_to_each(lambda name: _find_only_node(proposal.running, name), names)
+    only_nodes = apply_to_each(lambda name: _find_fixed_node(proposal, name), names)
     small = [
         name for name, node in zip(names, only_nodes, strict=True) if node and _lacks_room(node, proposal.plan, name)
     ]
@@ -57,6 +58,14 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
     network = with_small_size(network, set(small))
     plan = proposal.command.planner(network, None)
     return replace(proposal, network=network, plan=plan, notices=(*proposal.notices, *notices))
+
+
+def _find_fixed_node(proposal: Proposal, cluster: str) -> Object | None:
+    """The only node of a cluster that is surely small. A cluster in a cloud can get more nodes, and volumes of any size."""
+    node = _find_only_node(proposal.running, cluster)
+    if node is None or is_in_cloud(proposal.network.cluster(cluster).provider, [node]):
+        return None
+    return None if can_grow(proposal.running, cluster) else node
 
 
 def _lacks_room(node: Object, plan: Plan, cluster: str) -> bool:

@@ -6,6 +6,8 @@ Functions import dnspython when they run, because it costs a fifth of a second a
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import functools
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
@@ -17,6 +19,16 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 if TYPE_CHECKING:
     import dns.message
     import dns.rrset
+
+
+@functools.cache
+def skip_https_support() -> None:
+    """Call it before the first import of dnspython's queries, which would otherwise load httpx for DNS over HTTPS."""
+    with contextlib.suppress(ImportError, AttributeError):
+        import dns._features
+
+        dns._features.force("doh", False)
+
 
 #: EDNS payload size that passes every network without fragmentation (DNS flag day 2020)
 _PAYLOAD = 1232
@@ -152,6 +164,7 @@ class Wire:
     ) -> Reply:
         """Send one question. `signatures`: request DNSSEC records, too. `unchecked`: request an answer without
         validation (RFC 4035, 3.2.2)."""
+        skip_https_support()
         import dns.asyncquery
         import dns.exception
         import dns.flags

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, Literal, get_args
+from typing import Literal, get_args
 
 from bevel_tui.reachability.dns import terraform
 from bevel_tui.reachability.dns.record_sets import RecordSet, list_record_sets, list_zones
 from bevel_tui.reachability.dns.zone_changes import NameContent, is_done, list_changes
 from bevel_tui.reachability.dns_records import zone_line
 from bevel_tui.records.dns import DomainState
-from bevel_tui.records.events import DnsChange, DnsRecord, DnsWaiting
+from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.shell import kubectl, quoted
 
@@ -215,11 +215,3 @@ _RENDERERS: dict[Form, Callable[[Sequence[DnsChange]], Iterator[str]]] = {
     "digitalocean": _render_commands(_write_digitalocean),
     "nsupdate": _render_nsupdate,
 }
-
-
-def Recipe(domain: str, records: tuple[DnsRecord, ...], **fields: Any) -> DomainState:  # noqa: N802
-    """Transitional: `api.dns_recipe` calls `render_domain` next."""
-    return DomainState(cluster="", domain=domain, mode="manual", records=records, **fields)
-
-
-render = render_domain

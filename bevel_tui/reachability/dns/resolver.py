@@ -19,7 +19,7 @@ from pathlib import Path
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Outcome, Server, Zone, merge_answers
 from bevel_tui.reachability.dns.private_zones import PodNames, look_up_in_system, look_up_privately
-from bevel_tui.reachability.dns.query import Wire
+from bevel_tui.reachability.dns.query import Wire, skip_https_support
 from bevel_tui.reachability.gateway_addresses import is_aws_name, is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 
@@ -343,6 +343,7 @@ def _is_deeper(delegation: str, zone: str, name: str) -> bool:
 
 def system_servers() -> tuple[Server, ...]:
     """The resolvers of this machine (resolv.conf, or the registry on Windows). May be empty."""
+    skip_https_support()
     import dns.exception
     import dns.resolver
 

@@ -17,6 +17,7 @@ from bevel_tui.reachability.dns.query import Wire
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.events import DnsRecord
+from bevel_tui.records.problem import Problem, ProblemError
 
 if TYPE_CHECKING:
     import dns.message
@@ -30,16 +31,15 @@ _RACES = 3
 Sets = dict[str, frozenset[str]]
 
 
-class UpdateError(Exception):
-    """The zone cannot be updated: a stable `code`, a sentence and a remedy. `passing` errors can disappear without a
-    change."""
+class UpdateError(ProblemError):
+    """The zone cannot be updated. A `passing` error can disappear without a change, so its problem is not final."""
 
-    def __init__(self, code: str, words: str, remedy: str, *, passing: bool = False) -> None:
-        super().__init__(words)
-        self.code = code
-        self.words = words
-        self.remedy = remedy
-        self.passing = passing
+    def __init__(self, code: str, cause: str, remedy: str, *, passing: bool = False) -> None:
+        super().__init__(Problem(cause, remedy, code=code, is_final=not passing))
+        self.code, self.words, self.remedy, self.passing = code, cause, remedy, passing  # transitional
+
+    def __str__(self) -> str:
+        return f"{self.problem.cause} [{self.problem.code}]"
 
 
 @dataclass(frozen=True, slots=True)
