@@ -30,7 +30,7 @@ _GUIDE: Mapping[Stage, str] = {
     "answering": "Demo 1/5: The answers are filled in. Ctrl+N goes on; Ctrl+R skips ahead.",
     "deploying": "Demo 2/5: bevel-tui deploys the network to two simulated clusters.",
     "deployed": "Demo 2/5: The network works. Ctrl+N breaks something.",
-    "broken": "Demo 3/5: Something broke. What? Press 1 for findings, Enter to open one.",
+    "broken": "Demo 3/5: Something broke. Why? Press 1 for findings, Enter to open one.",
     "found": "Demo 4/5: You found it: a firewall between the clusters. Ctrl+N removes it.",
     "healed": "Demo 5/5: The firewall is gone. Watch the network recover; q quits.",
 }

@@ -16,9 +16,10 @@ from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.ledger_explorer import LedgerView, describe_row, fold_blocks
 from bevel_tui.views.network_drawings import describe_snapshot
+from bevel_tui.views.node_rows import NodeRow, list_node_rows
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import overview
-from bevel_tui.views.state_labels import Line, Span, few, plural, word
+from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas
 
 #: codes of the findings that a renewal ends
@@ -39,6 +40,7 @@ class NetworkSummary:
     drawing: Drawing
     simulated: bool
     is_stopped: bool = False
+    nodes: tuple[NodeRow, ...] = ()
 
 
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
@@ -72,15 +74,16 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
         attention = "open to strangers"
     heights = [figures.height for figures in snapshot.ledgers if figures.height is not None]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
-    details = (title, few(list(facts.clusters)), f"block {max(heights)}" if heights else "")
     health = f"{sum(node.state == 'ok' for node in nodes)}/{len(nodes)} nodes" if nodes else word(rows.state)
+    ready = f"{health} ready" if nodes and not rows.stopped else ""
+    details = (title, few(list(facts.clusters)), ready, f"block {max(heights)}" if heights else "")
     answer = next((line.summary for line in list_ledger_lines(snapshot)), "")
     if rows.stopped or not answer:
-        answer = word("stopped") if rows.stopped else f"{health} ready"
+        answer = word("stopped") if rows.stopped else ready or health
     if rows.stopped:
         health, attention = (
             word("stopped"),
-            attention or "The ledger data is kept.",
+            attention or "The ledger data is kept. Enter resumes the network, or purges it.",
         )
     return NetworkSummary(
         facts,
@@ -92,7 +95,23 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
         drawing,
         rows.simulated,
         bool(rows.stopped),
+        tuple(list_node_rows(snapshot, rows, diagnosis)),
     )
+
+
+def draw_nodes(nodes: Sequence[NodeRow], canvas: Canvas) -> list[Line]:
+    """A table of as many nodes as fit the canvas."""
+    table: list[list[Span]] = [[(title, "dim") for title in ("  Node", "Organization", "Cluster", "State", "Block")]]
+    shown = nodes if len(nodes) < canvas.height else nodes[: max(0, canvas.height - 2)]
+    for node in shown:
+        place, (state, words, _) = node.organization.place, node.condition
+        name = (f"{glyph(state)} {node.name}", "" if state == "ok" else style(state))
+        height = "" if node.height is None else str(node.height)
+        table.append(
+            [name, (place.organization or "", ""), (place.cluster, "dim"), (words, style(state)), (height, "")]
+        )
+    more: list[Line] = [((f"  and {len(nodes) - len(shown)} more", "dim"),)] if len(shown) < len(nodes) else []
+    return [*_align(table, canvas), *more] if shown else []
 
 
 def draw_blocks(ledger: LedgerView, canvas: Canvas) -> list[Line]:

@@ -55,7 +55,7 @@ class NodeRow:
 
 
 def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> list[NodeRow]:
-    """The nodes of all organizations: failed ones first, the others in the order of the overview."""
+    """The nodes of all organizations: those with a problem first, the others in the order of the overview."""
     networks = {network.name: network for network in snapshot.networks}
     rows = [
         node
@@ -63,7 +63,7 @@ def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis)
         for organization in cluster.organizations
         for node in _list_rows(snapshot, networks[organization.place.network], organization, diagnosis)
     ]
-    return sorted(rows, key=lambda row: row.condition.state != "failed")
+    return sorted(rows, key=lambda row: {"failed": 0, "warning": 1}.get(row.condition.state, 2))
 
 
 def _list_rows(

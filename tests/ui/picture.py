@@ -49,8 +49,8 @@ def svg(segments: Iterable[Segment], width: int, height: int, title: str) -> str
         for segment in Segment.simplify(line):
             cells = segment.cell_length
             front, back, weight = _look(segment.style or Style.null())
-            x, y = f"{column * WIDE:.4g}", row * HIGH
-            span = f"{cells * WIDE:.4g}"
+            x, y = f"{column * WIDE:.5g}", row * HIGH
+            span = f"{cells * WIDE:.5g}"
             if back != BACK:
                 boxes.append(f'<rect x="{x}" y="{y}" width="{span}" height="{HIGH}" fill="{back}"/>')
             if segment.text.strip(_BLANK):
@@ -59,13 +59,15 @@ def svg(segments: Iterable[Segment], width: int, height: int, title: str) -> str
                     f'<text x="{x}" y="{y + 13}" textLength="{span}"{look}>{escape(segment.text, quote=False)}</text>'
                 )
             column += cells
-    size = f"{width * WIDE:.4g} {height * HIGH}"
+    size = f"{width * WIDE:.5g} {height * HIGH}"
     return "\n".join(
         [
             f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {size}" font-family="monospace" font-size="14" '
             f'fill="{FRONT}" xml:space="preserve" role="img"><title>{escape(title)}</title>',
             f'<rect width="100%" height="100%" fill="{BACK}"/>',
+            '<g shape-rendering="crispEdges">',
             *boxes,
+            "</g>",
             *texts,
             "</svg>\n",
         ]

@@ -155,7 +155,7 @@ def _describe_node(row: NodeRow, canvas: Canvas) -> list[Line]:
         (f"{row.name} of {place.organization}", "bold"),
         f" in {place.cluster}: ",
         (words, style(state)),
-        f"; {reason}" if reason else "",
+        f"; {reason}" if reason and row.cause is None else "",
         hang=0,
     )
     if row.cause is not None and state != "ok":
@@ -163,11 +163,11 @@ def _describe_node(row: NodeRow, canvas: Canvas) -> list[Line]:
     figures = (
         f"block {row.height}" if row.height is not None else "",
         plural(row.peers, "peer") if row.peers is not None else "",
-        f"version {row.version}" if row.version else "",
     )
     facts = (
         ("ledger", ", ".join(filter(None, figures))),
         ("pod", f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else ""),
+        ("version", row.version),
         *(("" if index else "address", address) for index, address in enumerate(row.addresses)),
     )
     return [*lines, *(canvas.fit((f"{label:<9}", "dim"), text) for label, text in facts if text)]

@@ -129,7 +129,7 @@ class StartScreen(BaseScreen):
             if self.app.size.width >= 100:
                 prompt = Content.assemble("  ", title, (f"\n    {answer.partition(':')[0]}", "$text-muted"))
             else:
-                below = clean(network.attention) or f"{network.health} ready · {network.details}"
+                below = clean(network.attention) or network.details
                 prompt = Content.assemble(
                     self._draw_entry(title, ""),
                     answer,

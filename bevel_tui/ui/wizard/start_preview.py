@@ -58,15 +58,12 @@ def draw_recent(path: Path, canvas: Canvas) -> list[Line]:
 
 
 def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
-    """Whether the ledger works, the drawing, and the most urgent problem."""
-    lines: list[Line] = [
-        (),
-        *wrap(canvas, (f"{glyph(network.state)} ", style(network.state)), (network.answer, "bold")),
-    ]
-    lines += [(), *draw(network.drawing, Canvas(canvas.width, max(1, canvas.height - 13))).lines, ()]
-    lines += _draw_fact(canvas, "Ledger", network.details)
-    lines += _draw_fact(canvas, "Ready", network.health)
-    if network.attention:
-        lines += _draw_fact(canvas, "Attention", network.attention, style(network.state))
-    action = "resumes or purges the network" if network.is_stopped else "opens the dashboard"
-    return [*lines, (), canvas.fit((f"Enter or a second click {action}.", "dim"))]
+    """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
+    from bevel_tui.views.network_list import draw_nodes
+
+    sign = (f"{glyph(network.state)} ", style(network.state))
+    lines: list[Line] = [(), *wrap(canvas, sign, (network.answer, "bold"))]
+    lines += wrap(canvas, "  ", (network.attention, style(network.state))) if network.attention else []
+    lines += [canvas.fit((f"  {network.details}", "dim")), ()]
+    lines += [*draw(network.drawing, Canvas(canvas.width, max(1, canvas.height * 2 // 5))).lines, ()]
+    return [*lines, *draw_nodes(network.nodes, Canvas(canvas.width, canvas.height - len(lines)))]
