@@ -240,6 +240,9 @@ class Draft:
         """Use these contexts, in this order. The answers for a removed context are kept in case it returns."""
         self._judged = None
         self._residents.clear()
+        organizations = self._tree["organizations"]
+        if not any(organizations) and len(organizations) == proposals.organization_count(len(self.clusters)):
+            organizations.clear()  # they are only proposed, so their number follows the clusters
         edges = {c["context"]: self._switches.pop(("edge", str(i)), None) for i, c in enumerate(self.clusters)}
         for entry in self._tree["clusters"]:
             self._parked[entry["context"]] = entry
