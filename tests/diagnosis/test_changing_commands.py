@@ -17,7 +17,7 @@ OWN = {
         "rollout restart",
         "rollout resume",
     ),
-    *("replace", "apply", "patch resourcequota"),
+    *("replace", "apply", "patch resourcequota", "exec"),
 }
 #: they keep what an owner's object has
 ADDITIONS = {"create", "patch networkpolicy"}
