@@ -59,7 +59,8 @@ def _share_clusters(proposal: Proposal) -> Proposal:
         if command.name == "deploy":
             shared_gateways.refuse_unenforced_ranges(steps, shared, name)
     except BevelError as conflict:
-        return replace(proposal, conflict=conflict)
+        # other commands change nothing that the networks share, and a backup must stay possible
+        return replace(proposal, conflict=conflict) if command.name in {"deploy", "destroy"} else proposal
     if command.name == "destroy":
         joined = cluster_rules.exclude_clusters(joined, command.forgotten)
     return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))

@@ -41,12 +41,14 @@ def describe_other_cluster(cluster: str, uid: str, recorded: Mapping[str, str]) 
 def find_namesakes(recorded: Mapping[str, Mapping[str, str]], uids: Mapping[str, str]) -> list[str]:
     """Return the clusters whose records belong to another network of the same name.
 
-    `recorded` has the identities that each cluster's own records name, the most trusted cluster first. `uids` are the
+    `recorded` has the identities that the records of each cluster name, if it has records, the most trusted cluster first. `uids` are the
     present identities. A cluster that has replaced a lost one is no namesake, because its records know the other clusters.
     """
     trusted: dict[str, Mapping[str, str]] = {}
     namesakes = []
-    for cluster, own in recorded.items():
+    for cluster, own in sorted(
+        recorded.items(), key=lambda item: not item[1]
+    ):  # earlier versions recorded no identities
         if any(_are_strangers(cluster, own, other, known, uids) for other, known in trusted.items()):
             namesakes.append(cluster)
         else:

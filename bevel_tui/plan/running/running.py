@@ -200,7 +200,9 @@ class Running:
         """The clusters whose records are those of another network with the same name."""
         stored = dict(zip(self.clusters, apply_to_each(self.records_in, self.clusters), strict=True))
         recorded = {
-            name: stored_records.recall_uids({name: each}) for name, each in stored.items() if not each.is_restored
+            name: stored_records.recall_uids({name: each})
+            for name, each in stored.items()
+            if (each.founding or each.inventory) and not each.is_restored
         }
         return tuple(cluster_identities.find_namesakes(recorded, self.identities))
 
