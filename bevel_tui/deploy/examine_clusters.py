@@ -53,8 +53,8 @@ async def _examine_run(ctx: RunContext) -> list[Answer]:
                 topic=_TOPIC,
                 subject=obstacle.cluster,
                 status="failed" if obstacle.is_certain else "warning",
-                summary=f"{obstacle.cause} [{obstacle.code}]",
-                remedy=obstacle.remedy,
+                summary=f"{obstacle.problem.cause} [{obstacle.code}]",
+                remedy=obstacle.problem.remedy,
             )
         )
     clear = [name for name in ctx.clusters if all(obstacle.cluster != name for obstacle in obstacles)]

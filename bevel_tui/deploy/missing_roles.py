@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.clusters import probe_pod
+from bevel_tui.clusters import jobs, probe_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.options import RunOptions
@@ -63,7 +63,7 @@ async def find_missing_roles(
             needs = permissions[cluster] | set(_list_operating_rights(own_steps))
             place = probe_pod.place_in(network, cluster)
             if place is not None and network.probe.pods:
-                needs |= probe_pod.needed_rights(place.namespace)
+                needs |= jobs.needed_rights(place.namespace)
             try:
                 scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
                 # complete roles, because they replace those that the owner applied for an earlier preset

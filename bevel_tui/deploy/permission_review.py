@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 
-from bevel_tui.clusters import probe_pod
+from bevel_tui.clusters import jobs
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.probe_pod import place_in
@@ -163,7 +163,7 @@ async def _report_skipped_checks(ctx: RunContext) -> None:
         if place is None:
             continue
         try:
-            denied = await find_missing_rights(client, probe_pod.needed_rights(place.namespace))
+            denied = await find_missing_rights(client, jobs.needed_rights(place.namespace))
         except ApiError as error:
             raise cluster_error(client, error) from None
         if denied:

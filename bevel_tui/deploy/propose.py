@@ -40,6 +40,7 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
         name,
         allowed=tuple(options.allow_destructive),
         forgotten=tuple(options.forget_clusters),
+        left_alone=tuple(options.left_alone),
         purge=options.purge_data,
         close=options.close,
         has_own_charts=options.charts is not None,

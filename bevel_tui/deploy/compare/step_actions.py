@@ -84,7 +84,10 @@ async def decide_steps(
     domains = [step for step in steps if isinstance(step, DnsStep) and (step.update or step.mode == "external-dns")]
     domain_decisions = await gather_all(_decide_dns(ctx, observed, step, decisions) for step in domains)
     decisions.update(zip((step.id for step in domains), domain_decisions, strict=True))
-    return decisions
+    left_alone = [
+        s for s in steps if s.organization in ctx.proposal.command.left_alone and not isinstance(s, HandoffStep)
+    ]
+    return decisions | {step.id: NOTHING for step in left_alone if step.id in decisions}
 
 
 async def _decide_dns(
@@ -129,9 +132,9 @@ async def _decide_records(
     try:
         zone_change = await ctx.tools.reach.foresee(ctx.access(step), step, gateway_addresses, other_networks)
     except UpdateError as error:
-        if error.passing:
-            return Decision("update", f"the records in the zone are unknown: {error.words}", ready=False)
-        return Decision("refuse", f"{error.words} [{error.code}]", ready=False)
+        if not error.problem.is_final:
+            return Decision("update", f"the records in the zone are unknown: {error.problem.cause}", ready=False)
+        return Decision("refuse", str(error), ready=False)
     if zone_change.outcome in {"unchanged", "found"}:
         return NOTHING
     return Decision("create" if zone_change.outcome == "created" else "update", zone_change.words, ready=False)

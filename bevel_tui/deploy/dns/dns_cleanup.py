@@ -65,8 +65,8 @@ async def withdraw_records(run: Run, step: DnsStep, access: Access, cancel: Canc
     try:
         dns_change = await reach.withdraw(access, step, gateway_addresses, secrets.value(step.update.key))
     except UpdateError as error:
-        remedy = f"{error.remedy} Otherwise, remove the records manually, set `dns` to `manual`, and run the same command again."
-        return Result("failed", f"{error.words} [{error.code}]", remedy)
+        remedy = f"{error.problem.remedy} Otherwise, remove the records manually, set `dns` to `manual`, and run the same command again."
+        return Result("failed", str(error), remedy)
     if dns_change.outcome == "removed":
         run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {dns_change.words}"))
         return Result("ok")

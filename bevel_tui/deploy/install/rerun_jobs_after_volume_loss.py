@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.deploy.install.rerun_jobs_without_output import replace_job
+from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.deploy.losses import derived_objects, mounted_objects
 from bevel_tui.deploy.run.returning_nodes import LostResults
 from bevel_tui.deploy.run.run_context import RunContext

@@ -9,12 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
 
 from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.kube.client import ApiError
-from bevel_tui.kube.job_copies import copy_job
 from bevel_tui.kube.readiness import State, judge_readiness
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import Object
@@ -68,13 +66,3 @@ async def recreate_job(client: Cluster, ref: ObjectRef, state: State) -> None:
     if job is None or judge_readiness("Job", job).state != state:
         return
     await replace_job(client, ref, job)
-
-
-async def replace_job(client: Cluster, ref: ObjectRef, job: dict[str, Any]) -> None:
-    """Delete this Job and create it again. Raises ApiError."""
-    await client.delete(ref, uid=str(job["metadata"]["uid"]))
-    try:
-        await client.create(copy_job(job))
-    except ApiError as error:
-        if error.status != 409:  # another client created it first
-            raise

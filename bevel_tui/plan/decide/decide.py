@@ -11,6 +11,7 @@ from dataclasses import replace
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import cluster_rules, loss_gate, network_state, removals, shared_gateways
 from bevel_tui.plan.decide.final_plan import plan_command
+from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
@@ -81,7 +82,7 @@ def _judge_clusters(proposal: Proposal) -> Proposal:
 
 
 def _decide_deployment(proposal: Proposal) -> Proposal:
-    proposal = lift_budgets(proposal)
+    proposal = name_listeners(lift_budgets(proposal))
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
     effects = [
         *network_state.list_state_effects(proposal),

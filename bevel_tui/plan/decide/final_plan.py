@@ -152,7 +152,8 @@ def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
 
 
 def _list_closing(proposal: Proposal) -> set[str]:
-    return {each.name for each in proposal.network.organizations if each.managed and proposal.command.close}
+    own_names = {each.name for each in proposal.network.organizations if each.managed}
+    return own_names.difference(proposal.command.left_alone) if proposal.command.close else set()
 
 
 def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:

@@ -55,6 +55,8 @@ class Command:
     allowed: tuple[str, ...] = ()
     #: the clusters that are gone for ever
     forgotten: tuple[str, ...] = ()
+    #: organizations of this operator that this one command must not change (``--as``)
+    left_alone: tuple[str, ...] = ()
     purge: bool = False
     close: bool = False
     has_own_charts: bool = False

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Collection, Container, Iterable, Mapping, Sequence
+from typing import Any
 
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.stop_rule import list_pauses
@@ -13,6 +14,7 @@ from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_i
 from bevel_tui.plan.running.volume_marks import Images
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
 from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
 
@@ -30,7 +32,7 @@ def list_step_effects(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
     for step in (*changed, *removed):
         own_volumes = [volume for volume in volumes if volume.step is step]
         step_id, decision = step.id.removeprefix(PREFIX), decisions.get(step.id)
-        if decision is not None and _has_only_other_routes(step, former_steps.get(step_id), decision):
+        if decision is not None and _keeps_pods(proposal, step, former_steps.get(step_id), decision):
             continue
         action = _name_action(decision, is_rebuilt=step_id in rebuilt_ids, has_volumes=bool(own_volumes))
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
@@ -68,10 +70,27 @@ def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
     return has_pods and step.id.removeprefix(PREFIX) in roles
 
 
-def _has_only_other_routes(step: ReleaseStep, former: Step | None, decision: Decision) -> bool:
+def _keeps_pods(proposal: Proposal, step: ReleaseStep, former: Step | None, decision: Decision) -> bool:
+    """Whether only its routes change, or values that only its Jobs read."""
     if not isinstance(former, ReleaseStep) or not decision.records or decision.corrections or former.earlier:
         return False
-    return step.values == former.values and set(step.patches) ^ set(former.patches) == {NO_CHART_ROUTES}
+    if step.values == former.values:
+        return set(step.patches) ^ set(former.patches) == {NO_CHART_ROUTES}
+    paths = platform(proposal.network.platform.type).job_values.get(step.chart, ())
+    return set(step.patches) == set(former.patches) and _omit_paths(step.values, paths) == _omit_paths(
+        former.values, paths
+    )
+
+
+def _omit_paths(values: Mapping[str, Any], paths: Collection[str]) -> dict[str, Any]:
+    """Return the values without these dotted paths, and without the mappings that are then empty."""
+    kept = {}
+    for key, value in values.items():
+        inner = [path.partition(".")[2] for path in paths if path.partition(".")[0] == key]
+        rest = _omit_paths(value, inner) if inner and isinstance(value, Mapping) else value
+        if "" not in inner and (rest or not inner):
+            kept[key] = rest
+    return kept
 
 
 def _name_action(decision: Decision | None, *, is_rebuilt: bool, has_volumes: bool) -> NodeAction:
