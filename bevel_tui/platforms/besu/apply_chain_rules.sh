@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Gives Besu a copy of the genesis with the changes of the chain's rules. chain_rules.py explains the two phases.
-# The caller must start Besu with exec, so that $$ is Besu.
+# The caller must start Besu with exec, so that Besu has the id of this shell.
 apply_chain_rules() { # entries without and with the latest change, time of its withdrawal, genesis, confirmation, data folder, copy
   withdraw_at=$3 confirmation=$5 mark=$6/rules-confirmed-$3
   started_with=$(judge_latest_change)
@@ -12,7 +12,7 @@ apply_chain_rules() { # entries without and with the latest change, time of its 
       sleep 2
       if [ "$(judge_latest_change)" != "$started_with" ]; then
         echo "Besu restarts, because the latest change of the chain's rules was confirmed late or not at all."
-        kill $$ || exit
+        kill "${$}" || exit # Kubernetes would turn two dollar signs into one
       fi
     done
   ) &

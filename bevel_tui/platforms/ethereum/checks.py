@@ -75,13 +75,13 @@ async def _probe_tessera(endpoint: Endpoint, target: Target, trust: Trust | None
 # ---------------------------------------------------------------- peers and new blocks
 
 
-def node_questions(others: int, period: float | None = None, pause: float = 0.0) -> NodeQuestions:
+def node_questions(others: int, period: float | None = None, pause: float = 0.0, enough: int = 0) -> NodeQuestions:
     """Questions for a node: whether its peers include the `others` nodes, and whether an idle chain creates a block
     every `period` seconds, or at the latest after `pause` seconds. With `period` None, the chain creates blocks only
     for transactions, so the second question is left out."""
 
     async def has_peers(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-        return await peers(target, trust, over_tls=endpoint.over_tls, others=others)
+        return await peers(target, trust, over_tls=endpoint.over_tls, others=others, enough=enough)
 
     async def makes_blocks(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
         each = period or 1.0
@@ -111,9 +111,11 @@ def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuest
     platform, nodes = network.platform, _list_node_clusters(network, ours=ours)
     if not nodes or not isinstance(platform, Besu | Quorum) or (_has_several_clusters(network) and not together):
         return NodeQuestions(RPC)
+    # a member of a later organization knows only the founder's nodes and the validators
+    enough = min(max(len(releases(network, network.organizations[0])) - 1, count_validators(network)), len(nodes) - 1)
     if platform.consensus == "raft":
-        return node_questions(len(nodes) - 1)
-    return node_questions(len(nodes) - 1, idle_period(platform), longest_pause(network))
+        return node_questions(len(nodes) - 1, enough=enough)
+    return node_questions(len(nodes) - 1, idle_period(platform), longest_pause(network), enough)
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:

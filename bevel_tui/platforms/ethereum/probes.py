@@ -34,9 +34,8 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     """One warning for each node of a cluster without connections to others, or else one result for all of them. Empty
     if fewer than two nodes report their id, or if no node of this cluster reports its peers.
 
-    A node that was added later and the members that joined before it do not know each other's addresses. For a node
-    that is connected to most of the others, a peer therefore counts as missing only if none of the node's peers is
-    connected to it.
+    The members of different organizations do not know each other's addresses. So a peer counts as missing only if none
+    of the node's peers is connected to it, provided that the node is connected to most of the others, or to all such nodes.
     """
     here = [result for result in results if result.vantage == "here"]
     nodes = sorted(
@@ -50,14 +49,12 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
         for peer in own_peers & peers_of.keys():
             peers_of[peer].add(node_key)
 
+    hubs = {key for key, near in peers_of.items() if is_majority(len(near & set(peers_of)), len(nodes) - 1)}
+
     def reached(own: str) -> set[str]:
         near = peers_of[own]
-        third = (
-            [peers_of.get(peer, set()) for peer in near]
-            if is_majority(len(near & set(peers_of)), len(nodes) - 1)
-            else []
-        )
-        return near.union(*third)
+        is_well_connected = own in hubs or (len(hubs) > 1 and hubs <= near)
+        return near.union(*(peers_of.get(peer, set()) for peer in near if is_well_connected))
 
     cluster_nodes = [(node_key, r) for node_key, r in nodes if r.cluster == cluster and (cluster, r.target) in peers]
     if len(nodes) < 2 or not cluster_nodes:
@@ -181,8 +178,11 @@ async def _recent_blocks(target: Target, trust: Trust | None, over_tls: bool, ne
     }
 
 
-async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: int) -> ProbeResult:
-    """Request `net_peerCount`, the number of the node's peers. `others` is the number of other nodes in the network."""
+async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: int, enough: int = 0) -> ProbeResult:
+    """Request `net_peerCount`, the number of the node's peers. `others` is the number of other nodes in the network.
+
+    With `enough`, that many peers cause no warning, even if they are not most of the others.
+    """
     phases: dict[str, float] = {}
     count = _parse_quantity(await call(target, trust, over_tls, "net_peerCount", phases), "net_peerCount")
     evidence = (*target.route, f"net_peerCount {count}", f"other nodes in the network: {others}")
@@ -193,7 +193,7 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
             facts[PEERS] = " ".join(sorted(filter(None, map(node_id, peer_entries))))
     if count == 0 and others:
         raise ProbeError("no-peers", "the node has no peers", evidence=evidence, phases=phases)
-    if count < others and not is_majority(count, others):
+    if count < (enough or others) and not is_majority(count, others):
         summary = f"the node has {count} of {others} peers"
         return ProbeResult(summary, evidence, phases, warning=True, code="ledger-few-peers", facts=facts)
     return ProbeResult(f"the node has {count} peer{'' if count == 1 else 's'}", evidence, phases, facts=facts)

@@ -170,11 +170,16 @@ def test_a_bundle_cannot_put_text_into_the_start_script():
 
 
 def start_node(folder, withdraw_at, program):
-    """Run the start script with a program in the place of Besu. Return its exit code and the config of its genesis."""
+    """Run the start script as a kubelet passes it on, with a program in the place of Besu.
+
+    Return its exit code and the config of its genesis.
+    """
     (folder / "genesis.json").write_text(json.dumps({"nonce": "0x0", "config": {"chainId": 7}}, indent=2))
     call = f"""apply_chain_rules '"aTime":1,' '"aTime":1,"bTime":2,' {withdraw_at} genesis.json confirmed . copy.json"""
     script = f"{read_script(chain_rules.__file__, 'apply_chain_rules.sh')}{call}\nexec {program}"
-    code = subprocess.run(["sh", "-c", script], cwd=folder, stdout=subprocess.DEVNULL, check=False).returncode
+    code = subprocess.run(
+        ["sh", "-c", script.replace("$$", "$")], cwd=folder, stdout=subprocess.DEVNULL, check=False
+    ).returncode
     return code, json.loads((folder / "copy.json").read_text())["config"]
 
 

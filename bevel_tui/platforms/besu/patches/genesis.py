@@ -73,7 +73,6 @@ def add_other_validators(tree: Tree) -> Tree:
         f'Object.entries(process.env).filter(([name]) => name.startsWith("{ADDRESS_VARIABLE}"))'
         '.map(([, address]) => Buffer.from(address, "hex"))'
     )
-    own = r"validators\.map\(\(validator\) => validator\.address\)"
-    return replace_in(
-        tree, "files/create_keys.js", own, rf"\g<0>.concat({others})", what="the addresses of the validators"
-    )
+    own = "validators.map((validator) => validator.address)"
+    script = tree["files/create_keys.js"].decode().replace(own, f"{own}.concat({others})")
+    return {**tree, "files/create_keys.js": script.encode()}
