@@ -89,11 +89,14 @@ class Target:
 
     def run_beside(self, pod: Any, container: str, script: str) -> None:
         """Run a script on a pod's node. $PIDS are the processes of the container (empty name: the first), and $PID the first one."""
-        if not self.options.on_node:
-            raise NotRunError("needs --on-node")
         status = next(one for one in pod["status"]["containerStatuses"] if container in {"", one["name"]})
         identity = status["containerID"].rpartition("/")[2]
         script = f"PIDS=$(grep -ls {identity} /proc/[0-9]*/cgroup | cut -d/ -f3); PID=$(echo $PIDS | cut -d' ' -f1); [ -z \"$PID\" ] || {{ {script}; }}"
+        self.run_on_node(pod, script)
+
+    def run_on_node(self, pod: Any, script: str) -> None:
+        if not self.options.on_node:
+            raise NotRunError("needs --on-node")
         command = self.options.on_node.format(node=pod["spec"]["nodeName"], script=shlex.quote(script))
         subprocess.run(["sh", "-c", command], check=True)
 
@@ -202,6 +205,93 @@ KNOWN: dict[str, Fault] = {
 }
 
 
+@contextmanager
+def patch(target: Target, state: NodeState, kind: str, name: str, path: str, value: Any) -> Iterator[tuple[str, ...]]:
+    """Replace one field of an object in a node's namespace. `path` is a JSON pointer."""
+    place = (state.cluster, state.node.namespace)
+    former = target.read(*place, kind, name)
+    for key in path.split("/")[1:]:
+        former = former[int(key) if key.isdigit() else key]
+
+    def replace(new: Any) -> None:
+        change = json.dumps([{"op": "replace", "path": path, "value": new}])
+        target.kubectl(*place, "patch", kind, name, "--type=json", "--patch-file=/dev/stdin", text=change)
+
+    replace(value)
+    try:
+        yield (name,)
+    finally:
+        replace(former)
+
+
+def patch_service(target: Target, path: str, value: Any) -> AbstractContextManager[tuple[str, ...]]:
+    return patch(target, target.entry, "service", target.find_endpoint(target.entry).service_name, path, value)
+
+
+@contextmanager
+def swap_certificate(target: Target) -> Iterator[tuple[str, ...]]:
+    """Give a Fabric peer the TLS Secret of another node. It reads the Secret when it starts."""
+    if target.entry.node.role != "peer":
+        raise NotRunError("the nodes have no TLS Secret")
+    state, other = target.entry, target.other
+    data = target.read(other.cluster, other.node.namespace, "secret", f"{other.node.release}-tls")["data"]
+    restart = (state.cluster, state.node.namespace, "delete", "pod", state.pod)
+    try:
+        with patch(target, state, "secret", f"{state.node.release}-tls", "/data", data) as words:
+            target.kubectl(*restart)
+            yield (*words, f"TLS-SERVED Host {target.find_endpoint(state).host}")
+    finally:
+        target.kubectl(*restart)
+
+
+@contextmanager
+def fill_volume(target: Target) -> Iterator[tuple[str, ...]]:
+    """Only a volume below 20 GiB is filled. A larger one is probably the disk of the node."""
+    pod = target.read_pod(target.entry)
+    container = next(one for one in pod["spec"]["containers"] if one["name"].startswith(target.entry.node.release))
+    claims = {volume["name"] for volume in pod["spec"]["volumes"] if "persistentVolumeClaim" in volume}
+    folder = "/proc/$PID/root" + next(m["mountPath"] for m in container["volumeMounts"] if m["name"] in claims)
+    try:
+        target.run_beside(pod, container["name"], f"[ $(($(stat -f -c '%b*%S' {folder}))) -lt {20 << 30} ]")
+    except subprocess.CalledProcessError:
+        raise NotRunError("the volume is too large") from None
+    # the node may crash, so the file is removed through the volume's path on the Kubernetes node
+    on_host = f"/var/lib/kubelet/pods/{pod['metadata']['uid']}/volumes"
+    target.run_beside(pod, container["name"], f"cat /dev/zero >{folder}/benchmark-filler || true")
+    try:
+        yield ("space", "full")
+    finally:
+        target.run_on_node(pod, f"find {on_host} -name benchmark-filler -delete")
+
+
+@contextmanager
+def hang_system_pod(target: Target, namespace: str, selector: str, *words: str) -> Iterator[tuple[str, ...]]:
+    pods = target.read(target.entry.cluster, namespace, "pods", "-l", selector)["items"]
+    if not (running := [pod for pod in pods if pod["status"]["phase"] == "Running"]):
+        raise NotRunError(f"no such pod in {namespace}")
+    with ExitStack() as stack:
+        yield (*words, *(name for pod in running for name in stack.enter_context(hang(target, pod, ""))))
+
+
+def hang_gateway(target: Target) -> AbstractContextManager[tuple[str, ...]]:
+    namespace, _, name = target.find_endpoint(target.entry).gateway.partition("/")
+    labels = target.read(target.entry.cluster, namespace, "service", name)["spec"]["selector"]
+    return hang_system_pod(target, namespace, ",".join(map("=".join, labels.items())), f"Service {name}")
+
+
+#: written after the diagnosis was finished, and therefore counted apart
+LATER: dict[str, Fault] = {
+    "wrong-selector": lambda t: patch_service(t, "/spec/selector", {"app": "nothing"}),
+    "wrong-target-port": lambda t: patch_service(t, "/spec/ports/0/targetPort", 1),
+    "deleted-balancer": lambda t: delete_gateway(t, "services"),
+    "wrong-tls-secret": swap_certificate,
+    "full-volume": fill_volume,
+    "large-packets": lambda t: drop_packets(t, (t.entry, t.other), match="-m length --length 1000:65535"),
+    "hung-gateway": hang_gateway,
+    "api-server-down": lambda t: hang_system_pod(t, "kube-system", "component=kube-apiserver", "API-DOWN"),
+}
+
+
 class Result(NamedTuple):
     is_false_green: bool
     is_right: bool
@@ -267,7 +357,7 @@ def main() -> None:
     target = Target(options)
     if failing := send(options):
         sys.exit(f"These clients fail without a fault: {', '.join(sorted(failing))}.")
-    for title, faults in (("known faults", KNOWN),):
+    for title, faults in (("known faults", KNOWN), ("later faults", LATER)):
         results = []
         for name in (name for name in faults if name in (options.faults or faults)):
             try:

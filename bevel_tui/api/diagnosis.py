@@ -150,7 +150,7 @@ async def act(action: Action, *, kubeconfig: str | None = None, readonly: bool =
     BevelError: read-only, or an error of the cluster.
     """
     from bevel_tui.records.errors import BevelError, Code
-    from bevel_tui.watch.repair_actions import perform
+    from bevel_tui.watch.perform_repair import perform
     from bevel_tui.watch.watch import connect
 
     if readonly:

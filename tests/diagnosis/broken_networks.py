@@ -250,7 +250,7 @@ BROKEN: tuple[Broken, ...] = (
         f"--timeout=120s\n{_applied(_COPY)}\nk wait --for=condition=Ready pod/copy --timeout=120s; node=$(k get "
         "pod copy -o 'jsonpath={.spec.nodeName}'); kubectl cordon $node; k scale statefulset archive "
         "--replicas=1; k wait --for=condition=PodScheduled pod/archive-0 --timeout=120s || sleep 1; kubectl "
-        "describe nodes $node",
+        "uncordon $node",
         r"pod copy is using it on another node",
         "pod/archive-0",
     ),

@@ -93,3 +93,16 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
         # all validators of the preset are in one cluster
         async with strike(world, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
+
+
+@pytest.mark.long
+async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
+    network = api.load("besu-two-clusters")
+    async with deploy_and_watch(network, tmp_path) as (world, watching, options):
+        await activate_fault(world, {}, "late-rounds:*validator-[12]-0")
+        async with asyncio.timeout(120):
+            while not (await ask_nodes_once(watching, network.name)).has_grown_rounds:
+                await asyncio.sleep(2)
+        assert [root.code for root in api.diagnose(watching.now()).roots] == ["LEDGER-ROUNDS"]
+        events = [event async for event in api.deploy(network, options)]
+        assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")

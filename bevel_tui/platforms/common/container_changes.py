@@ -72,6 +72,8 @@ class ContainerChange:
     programs: tuple[str, ...] = ()
     writes_to_working_folder: bool = False
     readiness: Object | None = None
+    liveness: Object | None = None
+    startup: Object | None = None
     removed_mounts: tuple[str, ...] = ()
     added_mounts: tuple[Object, ...] = ()
     stop_delay: int = 0
@@ -89,6 +91,8 @@ class ContainerChange:
             "initContainer": _build_copy_container(self.programs) if self.programs else None,
             "writesToWorkingFolder": self.writes_to_working_folder,
             "readinessProbe": self.readiness,
+            "livenessProbe": self.liveness,
+            "startupProbe": self.startup,
             "removedMounts": list(self.removed_mounts),
             "addedMounts": list(self.added_mounts),
             "lifecycle": self.stop_delay and {"preStop": {"exec": {"command": ["sleep", str(self.stop_delay)]}}},
@@ -219,7 +223,13 @@ def _protect_root(container: MutableObject) -> str:
 
 def _change_container(container: MutableObject, change: Object) -> list[str]:
     """Change the container, and return the names of the volumes that it needs."""
-    container.update({key: change[key] for key in ("image", "readinessProbe", "lifecycle") if key in change})
+    container.update(
+        {
+            key: change[key]
+            for key in ("image", "readinessProbe", "livenessProbe", "startupProbe", "lifecycle")
+            if key in change
+        }
+    )
     if change.get("needsBash") and container.get("command", [""])[0] == "sh":
         container["command"] = ["bash", *container["command"][1:]]
     if "env" in change:

@@ -22,7 +22,7 @@ change_manifest in container_changes.py must give the same result.
         {{- range $ownChanges }}{{ $isRemoved = or $isRemoved .isRemoved }}{{ end }}
         {{- if not $isRemoved }}
           {{- range $change := $ownChanges }}
-            {{- range $key, $value := pick $change "image" "readinessProbe" "lifecycle" }}{{ $_ := set $container $key $value }}{{ end }}
+            {{- range $key, $value := pick $change "image" "readinessProbe" "livenessProbe" "startupProbe" "lifecycle" }}{{ $_ := set $container $key $value }}{{ end }}
             {{- if and $change.needsBash (eq (first ($container.command | default (list ""))) "sh") }}
               {{- $_ := set $container "command" (prepend (rest $container.command) "bash") }}
             {{- end }}

@@ -37,6 +37,7 @@ SERVER_PROBE = Correction(
 QUICK_FAILOVER = Correction(
     "fabric-quick-failover", "Transactions can fail for more than ten seconds when an orderer or a peer restarts."
 )
+RESTART_AFTER_HANG = Correction("fabric-liveness", "A peer or an orderer that hangs is never restarted.")
 
 _CA, _ORDERER, _PEER = "fabric-ca-server", "fabric-orderernode", "fabric-peernode"
 _CONSOLE, _SERVER = "fabric-operations-console", "fabric-external-chaincode"
@@ -57,6 +58,17 @@ _PROBED = ContainerChange(
         "failureThreshold": 10,
     }
 )
+#: The operations service starts before the node opens its ledger, and /version needs no database, Docker or other node. So a
+#: node that catches up or waits for CouchDB stays alive [hyperledger/fabric: core/operations/system.go]
+_ANSWERS = {"httpGet": {"path": "/version", "port": 9443}, "timeoutSeconds": 10}
+_SUPERVISED = ContainerChange(
+    startup={
+        **_ANSWERS,
+        "periodSeconds": 1,
+        "failureThreshold": 3600,
+    },  # a peer's script may convert its databases first
+    liveness={**_ANSWERS, "periodSeconds": 15, "failureThreshold": 8},
+)
 #: The console writes to its home, and nothing is known about gRPC-Web's image and those of chaincodes.
 _READ_ONLY = {
     _CA: (COPY_CONTAINER, "ca-certs-init", SETTING_CONTAINER, "ca"),
@@ -70,6 +82,15 @@ _COUCHDB_SETTINGS = ContainerChange(folders=("/opt/couchdb/etc/local.d",))
 
 def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
     """Return the release of an organization that bevel-tui has deployed, with the corrections of its chart."""
+    step = _correct_containers(network, step)
+    if step.chart not in (_ORDERER, _PEER):
+        # the kubelet cannot reach CouchDB, and can only test the port of a chaincode server, which stays open in a hang
+        return step
+    container = "fabric-orderer" if step.chart == _ORDERER else step.release
+    return mark_correction(RESTART_AFTER_HANG, step, correct_containers(step, {container: _SUPERVISED}))
+
+
+def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     if step.chart == _SERVER:
         return mark_correction(SERVER_PROBE, step, _add_patch(step, SERVER_READINESS))
     if step.chart not in _READ_ONLY:
