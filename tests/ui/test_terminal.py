@@ -58,14 +58,14 @@ def sandboxes(folder: Path) -> list[Path]:
 
 def start_to_review(screen: Terminal) -> None:
     """The sandbox, and every proposal as it is."""
-    screen.wait("Try it without a cluster", "No kubeconfig was found")
+    screen.wait("In simulated clusters")
     screen.keys("Enter")
-    screen.wait("2 of 2 selected", "bevel-west ● ready")
+    screen.wait("2 of 2 selected", "● ready")
     for words in (
         "Ethereum for organizations",
         "the firewall for east, west: 80, 15010",
         "supplychain (founder)",
-        "DNS mode",
+        "Who creates the DNS records?",
     ):
         screen.keys("C-n")
         screen.wait(words)
@@ -84,7 +84,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("1")
     screen.wait("Reinstall release validator-carrier-2?")
     screen.keys("d")
-    screen.wait("succeeded", "is deployed")
+    screen.wait("is deployed")
     screen.keys("Escape")
     screen.wait("resolved Service besu-node-validator-carrier-2")
     screen.keys("Escape", "Escape")
@@ -111,7 +111,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         screen.keys("Enter")
         screen.wait("Saved")
         screen.keys("C-n")
-        screen.wait("besu-network", "simulated", "succeeded", "is deployed")
+        screen.wait("besu-network", "simulated", "is deployed")
         break_and_repair(screen)
         screen.keys("r")
         screen.wait("Reachability", "deployed and reachable")
@@ -132,10 +132,10 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
 
 def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
     with pseudo(tmp_path, "setup", "--plain", "--speed", SPEED, "-o", "plain.yaml", TERM="dumb") as person:
-        person.wait("What do you want to do?", "1. Try it without a cluster", "Number [1]:")
+        person.wait("What do you want to do?", "1. New network in simulated", "Number [1]:")
         person.keys("Enter")
-        person.wait("Step 1 of 6. Clusters", "Name [east]:")
-        while not person.said("Domain [east.example.test]:"):
+        person.wait("Step 2 of 6. Ledger", "Number [1]:")
+        while not person.said("Domain of east [east.example.test]:"):
             person.keys("Enter")
             person.wait("]:")
         person.text("East!\r")
@@ -244,7 +244,7 @@ class Browser:
 
 def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
     with Browser(tmp_path) as visitor:
-        visitor.wait(b"Try it without a cluster")
+        visitor.wait(b"In simulated clusters")
         visitor.send(b"D", b"\x1bOP")  # F1
         visitor.wait(b"names for your keymap")
         assert visitor.closed() == 0

@@ -340,3 +340,13 @@ def test_real_clusters_get_a_token_for_json_rpc(is_simulated, rpc):
     assert draft.judge().network.exposure.rpc == rpc
     draft.set((SWITCH, "reach"), "everyone")
     assert draft.judge().network.exposure.rpc == "public"
+
+
+def test_proposed_organizations_follow_the_number_of_clusters() -> None:
+    draft, counts = Draft(), []
+    for contexts in ("a", "abc", "abcd", "abc"):
+        draft.pick(contexts)
+        counts.append(len(draft.organizations))
+    draft.set(("organizations", 0, "name"), "maker")
+    draft.pick("abcde")
+    assert [*counts, len(draft.organizations)] == [2, 3, 4, 3, 3]

@@ -15,7 +15,7 @@ SECTIONS = {
         "doctor": "Check whether this machine is ready to deploy.",
     },
     "Change": {
-        "deploy": "Deploy a network from a preset, or apply preset changes.",
+        "deploy": "Deploy the network of --preset FILE, or apply its changes.",
         "plan": "Show what a deployment would do, or what it would change now.",
         "close": "Close a network of an earlier version to strangers.",
         "renew": "Renew a network's certificates, one node at a time.",
@@ -56,6 +56,8 @@ EVERYDAY = frozenset(
     {
         "demo",
         "setup",
+        "presets",
+        "doctor",
         "deploy",
         "plan",
         "renew",
@@ -64,6 +66,7 @@ EVERYDAY = frozenset(
         "destroy",
         "status",
         "check",
+        "diagnose",
         "dashboard",
         "contract",
     }

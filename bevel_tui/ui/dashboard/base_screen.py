@@ -13,7 +13,7 @@ from textual.binding import Binding, BindingType
 from bevel_tui.records.shell import kubectl
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import Retry, extend_run
-from bevel_tui.ui.dashboard.snapshot_source import LOOK, Source
+from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, Source
 from bevel_tui.ui.palette import Command
 from bevel_tui.views.objects import Subject
 from bevel_tui.views.state_labels import clean
@@ -58,13 +58,13 @@ class SourceScreen(BaseScreen):
 
     def on_mount(self) -> None:
         super().on_mount()
-        self.set_interval(LOOK, self.look)
-        self.look()
+        self.set_interval(REDRAW_PERIOD, self.redraw)
+        self.redraw()
 
     def on_screen_resume(self) -> None:
-        self.look()
+        self.redraw()
 
-    def look(self) -> None:
+    def redraw(self) -> None:
         """Draw if the screen is visible and the source has changed."""
         if not self.is_current and self._seen >= 0:
             return

@@ -115,11 +115,11 @@ class DashboardScreen(NetworkScreen):
         self.run_worker(self.source.run(), name="source", group="source")
         self.run_worker(self.source.follow_usage(), name="usage", group="source")
 
-    def look(self) -> None:
+    def redraw(self) -> None:
         """Draw the newest snapshot. If the dashboard could not start, show the error instead of findings."""
         if self.source.problem is not None and self.source.snapshot is None:
             self.query_one(FindingsTab).draw()
-        super().look()
+        super().redraw()
         if self.is_current and self._usage_seen != self.source.usage_revision:
             self._usage_seen = self.source.usage_revision
             self.query_one(NodesTab).draw()

@@ -37,8 +37,8 @@ from bevel_tui.views.pod_usage import UsageHistory
 
 #: the most changes that are remembered
 KEPT = 500
-#: seconds between two looks of a screen
-LOOK = 0.25
+#: seconds after which a screen tests for news
+REDRAW_PERIOD = 0.25
 #: seconds between two readings of CPU and memory; metrics-server has new ones no more often
 _USAGE_PERIOD = 15.0
 

@@ -72,6 +72,10 @@ class Table(DataTable[Text]):
         rows = self.ordered_rows
         return rows[self.cursor_row].key.value if 0 <= self.cursor_row < len(rows) else None
 
+    def show_cursor_row(self) -> None:
+        """Scroll until the cursor is visible."""
+        self._scroll_cursor_into_view()
+
     # ------------------------------------------------------------ rows
 
     def set_columns(self, labels: Sequence[str]) -> None:

@@ -249,6 +249,7 @@ class ClustersScreen(StepScreen):
         await form.show([replace(groups[index], title="")] if index is not None else ())
         form.display = index is not None
         self.query_one("#about").set_class(index is None, "-alone")  # without fields, the details use their space
+        self.table.call_after_refresh(self.table.show_cursor_row)  # the details may have taken the cursor's line
 
     def _cluster_index(self) -> int | None:
         current = self.current

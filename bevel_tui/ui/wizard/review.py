@@ -165,7 +165,7 @@ class ReviewScreen(StepScreen):
         if judgement.network is None:
             return Content.assemble(
                 (f"✗ {plural(len(judgement.errors), 'answer needs', 'answers need')} a correction. ", "bold $error"),
-                "Select an error below to go to its question.",
+                "Select an error to go to its question.",
             )
         if self.setup.is_running:
             return Content.styled(f"Network {judgement.network.name} exists. A deployment applies the changes.", "bold")
@@ -253,7 +253,8 @@ class ReviewScreen(StepScreen):
         for number, problem in enumerate(sorted(self._problems, key=lambda p: p.severity != "error")):
             error = problem.severity == "error"
             text = f"{'✗' if error else '!'} {format_path(place(problem))}: {problem.message}"
-            options.append(Option(Content.styled(text, "$error" if error else "$warning"), id=f"problem-{number}"))
+            option = Option(Content.styled(text, "$error" if error else "$warning"), id=f"problem-{number}")
+            options.insert(number if error else len(options), option)
         return options
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:

@@ -31,7 +31,7 @@ from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.options import Options
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.state_labels import clean, glyph, style
-from bevel_tui.wizard.choices import WAYS
+from bevel_tui.wizard.choices import WAYS, Way
 
 if TYPE_CHECKING:
     from bevel_tui.adopt.releases_to_networks import RunningNetwork
@@ -113,6 +113,10 @@ class StartScreen(BaseScreen):
             ways.append("restore")
         return [*ways, *(["demo"] if hooks.demo is not None else [])]
 
+    def _describe_way(self, name: str) -> Way:
+        has_no_clusters = name == "new" and not self._clusters and self.setup.simulated is None
+        return WAYS[name]._replace(help="No kubeconfig was found") if has_no_clusters else WAYS[name]
+
     def _draw_entry(self, title: Content, help_text: str) -> Content:
         """A narrow terminal has no preview, so the help is beside the title."""
         if self.app.size.width >= 100:
@@ -138,16 +142,11 @@ class StartScreen(BaseScreen):
             options.append(Option(prompt, id=f"network-{network.facts.name}"))
         heading = ""
         for name in self._possible_ways():
-            way = WAYS[name]
+            way = self._describe_way(name)
             if way.heading != heading:
                 heading = way.heading
                 options.append(_make_heading(heading, is_first=not options))
-            is_lost = name == "new" and not self._clusters and self.setup.simulated is None
-            options.append(
-                Option(
-                    self._draw_entry(Content(way.title), "No kubeconfig was found" if is_lost else way.help), id=name
-                )
-            )
+            options.append(Option(self._draw_entry(Content(way.title), way.help), id=name))
         options += [_make_heading("Recent presets", is_first=False)] if self._recent else []
         for number, path in enumerate(self._recent):
             options.append(Option(self._draw_entry(Content(path.name), str(path.parent)), id=f"recent-{number}"))
@@ -201,7 +200,8 @@ class StartScreen(BaseScreen):
             if network is not None:
                 title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)
             elif name in WAYS:
-                title, lines = f"{WAYS[name].title}: {WAYS[name].help}", start_preview.draw_way(WAYS[name], canvas)
+                way = self._describe_way(str(name))
+                title, lines = f"{way.title}: {way.help}", start_preview.draw_way(way, canvas)
             else:
                 path = self._recent[int(str(name).removeprefix("recent-"))]
                 title, lines = str(path), start_preview.draw_recent(path, canvas)

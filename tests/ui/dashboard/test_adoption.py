@@ -80,7 +80,7 @@ async def dashboard(clusters: Clusters, size: tuple[int, int] = (120, 40)) -> As
     async with running(BevelApp(DashboardScreen(source, tools=clusters.tools), clock=lambda: T0), size) as pilot:
         while source.revision < 1:
             await pilot.pause(0.02)
-        pilot.app.screen.look()  # type: ignore[attr-defined]
+        pilot.app.screen.redraw()  # type: ignore[attr-defined]
         await settle(pilot)
         yield pilot
 

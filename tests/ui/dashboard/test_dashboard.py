@@ -61,9 +61,9 @@ async def drawn(pilot: Pilot[Any], source: Source, revision: int) -> None:
     """Until the screen shows that many snapshots and actions."""
     while source.revision < revision and source.problem is None:
         await pilot.pause(0.02)
-    look = getattr(pilot.app.screen, "look", None)
-    if look is not None:
-        look()
+    redraw = getattr(pilot.app.screen, "redraw", None)
+    if redraw is not None:
+        redraw()
     await settle(pilot)
 
 

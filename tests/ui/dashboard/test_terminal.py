@@ -39,7 +39,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
             with terminal(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
                 person.wait("JOB-BACKOFF", "simulated", "besu-one-cluster")
                 person.keys("1")
-                person.wait("Problems, with root causes first")
+                person.wait("Enter opens a finding")
                 person.keys("Enter")
                 person.wait(
                     "Press a for actions, o for the object", "BackoffLimitExceeded"
