@@ -64,3 +64,12 @@ async def test_no_interruption_splits_the_chain(scene: Scene) -> None:
     await deploy(scene, change_network(wanted, (2, 0), (2, 1)))
     assert list_periods(scene) == [2] * 5
     assert {block for _, block in blocks(scene, "east", "west").values()} == {first_block}
+
+
+async def test_a_chain_on_london_changes_its_period_at_a_block(scene: Scene) -> None:
+    await deploy(scene, change_network(scene.network, (1, 0), evm_version="london", block_period=3))
+    height = scene.ledger.block_number(next(scene.ledger.nodes()))
+    await deploy(scene, change_network(scene.network, (1, 0), block_period=2))
+    rules = scene.ledger.read_rules(next(scene.ledger.nodes()))
+    assert rules["blockperiodseconds"] == 2
+    assert height + 390 / 3 < rules["block"] < 1_000_000

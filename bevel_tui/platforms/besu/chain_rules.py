@@ -7,8 +7,9 @@ All nodes must switch at the same block, but they restart one at a time, and a r
 has two phases. First each node gets the change with its time. Then a Job in each organization confirms it with a Secret.
 A node that has no confirmation shortly before that time restarts without the change, so the chain keeps its rules.
 
-Every change has a time and no block number. Besu reads the `block` of a transition as a time only at or after the first
-fork that has a time, and a number there would apply to the past [besu: ProtocolScheduleBuilder.java].
+Besu reads the `block` of a transition as a time at or after the first fork that has a time, and as a block number before
+it [besu: ProtocolScheduleBuilder.java]. So only a chain that stays on London gets a number: one that it cannot reach before
+the time of the change. On any other chain a number would apply to the past.
 """
 
 from __future__ import annotations
@@ -52,12 +53,16 @@ class ChainRules:
 
 @dataclass(frozen=True, slots=True)
 class RuleChange:
-    """The rules from the Unix time `time` on. `room` is the number of seconds that the run had for the change."""
+    """The rules from the Unix time `time` on. `room` is the number of seconds that the run had for the change.
+
+    With `block`, the rules begin at that block instead, which comes at that time or later.
+    """
 
     time: int
     rules: ChainRules
     room: int
     state: State = "proposed"
+    block: int = 0
 
     @property
     def secret(self) -> str:
@@ -80,6 +85,13 @@ def choose_room(node_count: int) -> int:
     return _SPARE_SECONDS + _SECONDS_PER_NODE * node_count
 
 
+def estimate_delay(founding: Besu, earlier: Sequence[RuleChange], change: RuleChange) -> float:
+    """The seconds from the start of a run until its change. An idle chain reaches a block number later than a busy one."""
+    former = earlier[-1].rules if earlier else ChainRules.of(founding)
+    slowdown = max((former.empty_block_period or 0) / former.block_period, 1) if change.block else 1
+    return change.room * slowdown
+
+
 def build_config(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, Any]:
     """The entries that these changes add to ``config`` in the genesis. None of them affects the hash of block 0."""
     config: dict[str, Any] = {}
@@ -97,7 +109,7 @@ def build_config(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, Any
         if "osaka" in forks:  # as in the genesis of a new chain
             transition["pertxgaslimit"] = 0
         if transition:
-            transitions.append({"block": change.time, **transition})
+            transitions.append({"block": change.block or change.time, **transition})
         former = rules
     return {**config, "transitions": {founding.consensus: transitions}} if transitions else config
 

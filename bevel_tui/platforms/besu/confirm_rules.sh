@@ -3,13 +3,15 @@
 #   SECRET        the Secret that tells the nodes that all others have the change, too
 #   CONFIRM_BY    the Unix time after which nodes may have given the change up
 #   CHANGE_TIME   the Unix time of the change
+#   CHANGE_BLOCK  its block, or 0 if it has only a time
 #   URLS          the organization's nodes
 set -uo pipefail
 
 has_changed() {
-  timestamp=$(curl -sf -m 10 -H 'Content-Type: application/json' "$1" \
-    -d '{"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["latest",false]}' | jq -ern 'input.result.timestamp' 2>/dev/null) &&
-    [[ $timestamp =~ ^0x[0-9a-f]+$ ]] && ((timestamp >= CHANGE_TIME))
+  newest=$(curl -sf -m 10 -H 'Content-Type: application/json' "$1" \
+    -d '{"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["latest",false]}' |
+    jq -ern 'input.result | "\(.number) \(.timestamp)"' 2>/dev/null) &&
+    [[ $newest =~ ^(0x[0-9a-f]+)\ (0x[0-9a-f]+)$ ]] && ((BASH_REMATCH[1] >= CHANGE_BLOCK && BASH_REMATCH[2] >= CHANGE_TIME))
 }
 
 until kubectl get secret "$SECRET" >/dev/null 2>&1; do
@@ -19,7 +21,8 @@ until kubectl get secret "$SECRET" >/dev/null 2>&1; do
   fi
   kubectl create secret generic "$SECRET" --from-literal=confirmed=yes --request-timeout=20s || sleep 2
 done
-echo "Waiting for the first block with the new rules, at $(date -u -d "@$CHANGE_TIME" +%H:%M:%S) UTC."
+if ((CHANGE_BLOCK > 0)); then point="block $CHANGE_BLOCK"; else point="$(date -u -d "@$CHANGE_TIME" +%H:%M:%S) UTC"; fi
+echo "Waiting for the new rules, which begin at $point."
 for url in $URLS; do
   until has_changed "$url"; do sleep 2; done
 done

@@ -7,6 +7,7 @@ confirmations whether the change counts (`observe`).
 from __future__ import annotations
 
 import json
+import math
 from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any, get_args
@@ -19,7 +20,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import history
-from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
 from bevel_tui.platforms.ethereum.history import MostValidators
 from bevel_tui.platforms.ethereum.names import besu_roles
@@ -43,9 +44,10 @@ class BesuHistory(MostValidators):
     has_gas_target: bool = False
     #: this run creates the genesis with the validators of all organizations; not stored
     founds_together: bool = field(default=False, compare=False)
-    #: The results of `observe`, which are not stored: its Unix time, the seconds that a new change needs at least, and
-    #: the validators that are to be voted out but do not run.
+    #: The results of `observe`, which are not stored: its Unix time, the chain's newest block if a change needs it, the
+    #: seconds that a new change needs at least, and the validators that are to be voted out but do not run.
     observed_at: int = field(default=0, compare=False)
+    newest_block: int | None = field(default=None, compare=False)
     least_room: int = field(default=0, compare=False)
     stopped_leavers: tuple[str, ...] = field(default=(), compare=False)
 
@@ -69,7 +71,11 @@ def plan_change(past: Past, network: Network) -> RuleChange | None:
     node_count = sum(len(releases(network, organization)) - 1 for organization in network.organizations)
     room = max(choose_room(node_count), ledger.least_room)
     earliest = max([ledger.observed_at, *(change.time for change in ledger.changes)])
-    return RuleChange(earliest + room, rules, room)
+    if rules.evm_version != FORKS[0]:
+        return RuleChange(earliest + room, rules, room)
+    # the block after the newest one may be due already
+    most_blocks = math.ceil((earliest + room - ledger.observed_at) / read_rules(past).block_period) + 1
+    return RuleChange(earliest + room, rules, room, block=(ledger.newest_block or 0) + most_blocks)
 
 
 def _with_validators(ledger: BesuHistory, validators: MostValidators) -> BesuHistory:
@@ -101,11 +107,25 @@ def settle(past: Past, installed: Mapping[str, Installed]) -> BesuHistory:
     return replace(ledger, changes=tuple(replace(change, state="reached") for change in ledger.changes))
 
 
-def observe(past: Past, wanted: Network, now: float, read: Read) -> BesuHistory:
-    """The history with what the clusters show at the Unix time `now`, before a deployment of `wanted`."""
-    ledger = replace(
-        read_history(past), observed_at=int(now), stopped_leavers=_list_stopped_leavers(past, wanted, read)
+def observe(
+    past: Past, wanted: Network, now: float, read: Read, read_height: Callable[[], int | None] = lambda: None
+) -> BesuHistory:
+    """The history with what the clusters show at the Unix time `now`, before a deployment of `wanted`.
+
+    `read_height` returns the chain's newest block, or None if no node that has it answers.
+    """
+    ledger = _settle_last_change(past, now, read)
+    change = plan_change(replace(past, ledger=ledger), wanted)
+    return replace(
+        ledger,
+        observed_at=int(now),
+        newest_block=read_height() if change is not None and change.block else None,
+        stopped_leavers=_list_stopped_leavers(past, wanted, read),
     )
+
+
+def _settle_last_change(past: Past, now: float, read: Read) -> BesuHistory:
+    ledger = read_history(past)
     if not ledger.changes or ledger.changes[-1].state != "proposed":
         return ledger
     *earlier, change = ledger.changes
@@ -181,4 +201,4 @@ def _read_change(entry: Mapping[str, Any]) -> RuleChange:
     rules = ChainRules.of(Besu.model_validate({**entry["rules"], "type": "besu"}))
     if entry["state"] not in get_args(State):
         raise ValueError(f"a change of the rules has the unknown state {entry['state']}")
-    return RuleChange(int(entry["time"]), rules, int(entry["room"]), entry["state"])
+    return RuleChange(int(entry["time"]), rules, int(entry["room"]), entry["state"], int(entry["block"]))

@@ -56,7 +56,7 @@ def steps(network: Network, ports: Ports | None = None, past: Past | None = None
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
     account = _name_account(network)
     planned = (*_Planner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))
-    return tuple(add_confirmations(network, planned, read_history(past).changes, account))
+    return tuple(add_confirmations(network, past, planned, account))
 
 
 def _name_account(network: Network) -> str:

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from itertools import pairwise
 
 from bevel_tui.platforms.besu import versions
-from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, ChainRules
+from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, ChainRules, estimate_delay
 from bevel_tui.platforms.besu.history import plan_change, read_history, read_rules
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version
@@ -44,7 +45,8 @@ def _list_timed_effects(past: Past, wanted: Network) -> Iterator[Effect]:
     if change is None:
         return
     obstacle = _find_obstacle(past, wanted, old, change.rules)
-    start = f"the running chain changes about {math.ceil(change.room / 60)} minutes after the deployment begins"
+    minutes = math.ceil(estimate_delay(versions.read_settings(past.founding), read_history(past).changes, change) / 60)
+    start = f"the running chain changes about {minutes} minutes after the deployment begins"
     for setting in TIMED_SETTINGS:
         old_value, new_value = getattr(old, setting), getattr(change.rules, setting)
         if old_value == new_value:
@@ -61,7 +63,8 @@ def _list_timed_effects(past: Past, wanted: Network) -> Iterator[Effect]:
 
 def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """The reason why the running chain cannot get these rules. Empty if it can."""
-    besu, changes = versions.read_settings(wanted), read_history(past).changes
+    besu, ledger = versions.read_settings(wanted), read_history(past)
+    changes = ledger.changes
     if any(organization.state == "existing" for organization in wanted.organizations):
         return _ADOPTED
     if others := [organization.name for organization in wanted.organizations if not organization.managed]:
@@ -69,16 +72,18 @@ def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules
             f"all nodes must get the change before one point in time, and this run cannot confirm that for {', '.join(others)}. "
             "A node without it would leave the chain. One operator must deploy it with access to all clusters"
         )
-    if changes and changes[-1].state == "proposed":
-        return "the previous change of the rules is still being confirmed; first deploy its preset again"
+    if changes and (changes[-1].state == "proposed" or (changes[-1].state == "confirmed" and changes[-1].block)):
+        return "the previous change of the rules has not ended; to keep the ledger, first deploy its preset again"
     if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
         return "a fork cannot be undone"
-    if besu.consensus == "clique" or besu.transaction_manager == "tessera":
-        return "a chain with Clique or Tessera stays on a release of Besu that cannot change it at a point in time"
-    if new.evm_version == FORKS[0]:
+    if besu.consensus == "clique":
+        return "bevel-tui changes the rules of a running chain only with QBFT and IBFT 2.0"
+    if besu.transaction_manager == "tessera" and new.evm_version != old.evm_version:
+        return "private transactions with Tessera were not tried with later forks"
+    if new.evm_version == FORKS[0] and ledger.observed_at and ledger.newest_block is None:
         return (
-            f"Besu can schedule this change only on a chain that leaves {FORKS[0]}. To keep the ledger, also set "
-            f"platform.evm_version, for example to {FORKS[-1]}, with Besu {read_current('besu')}"
+            "the change needs the number of the newest block, and no running node has told it. To keep the ledger, deploy "
+            "when `bevel-tui status` shows new blocks; you need the right pods/portforward"
         )
     for network in (past.deployed, wanted):
         if not _can_run(versions.read_version(network), besu.consensus, old, new):
@@ -91,9 +96,10 @@ def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules
 
 def _can_run(version: Version | None, consensus: str, old: ChainRules, new: ChainRules) -> bool:
     """Whether a version can go from one set of rules to another."""
+    needs_time = old.block_period != new.block_period and new.evm_version != FORKS[0]
     return (
         new.evm_version in versions.list_working_forks(version, consensus)
-        and (old.block_period == new.block_period or versions.has_change(version, "timed_transitions"))
+        and (not needs_time or versions.has_change(version, "timed_transitions"))
         and (old.empty_block_period == new.empty_block_period or versions.has_change(version, "empty_block_period"))
     )
 
@@ -101,10 +107,11 @@ def _can_run(version: Version | None, consensus: str, old: ChainRules, new: Chai
 def _find_unfit_version(past: Past, wanted: Network) -> Iterator[Effect]:
     """An earlier version would read a time as a block number, and reject the chain's blocks."""
     old, new = versions.read_settings(past.deployed), versions.read_settings(wanted)
-    founded, version = ChainRules.of(versions.read_settings(past.founding)), versions.read_version(wanted)
+    version, changes = versions.read_version(wanted), read_history(past).changes
     if old.version == new.version or version is None:
         return
-    if not all(_can_run(version, new.consensus, founded, change.rules) for change in read_history(past).changes):
+    rules = [ChainRules.of(versions.read_settings(past.founding)), *(change.rules for change in changes)]
+    if not all(_can_run(version, new.consensus, earlier, later) for earlier, later in pairwise(rules)):
         reason = "this version cannot follow the changes of the rules that the chain has made"
         yield Effect("platform.version", old.version, new.version, "never", "", reason)
 

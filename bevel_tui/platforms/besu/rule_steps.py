@@ -10,19 +10,21 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.platforms.besu import membership
-from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, CONFIRMED_KEY, RuleChange
+from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, CONFIRMED_KEY, RuleChange, estimate_delay
+from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership_chart import CHART
 from bevel_tui.platforms.besu.names import releases
+from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
+from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
-def add_confirmations(
-    network: Network, steps: Sequence[Step], changes: Sequence[RuleChange], account: str
-) -> list[Step]:
+def add_confirmations(network: Network, past: Past | None, steps: Sequence[Step], account: str) -> list[Step]:
     """Return the steps with those for the confirmations. `account` is the ServiceAccount of the namespaces."""
-    if not changes:
+    changes = read_history(past).changes
+    if past is None or not changes:
         return list(steps)
     confirmations = [
         release_steps.secret_step(network, organization, change.secret, ((CONFIRMED_KEY, "yes"),))
@@ -37,7 +39,11 @@ def add_confirmations(
         planned.append(replace(step, needs=(*step.needs, *own_ids)) if own_ids else step)
     # validators that leave do not get the change, so they must be voted out before it
     earlier = [step for step in steps if isinstance(step, ReleaseStep) and step.chart in ("besu-node", CHART)]
-    return planned + [_plan_job(network, one, changes[-1], earlier, account) for one in network.organizations]
+    jobs = [_plan_job(network, one, changes[-1], earlier, account) for one in network.organizations]
+    if changes[-1].state == "reached":  # a node that joins later may need hours to download the ledger
+        return [*planned, *map(membership.without_wait, jobs)]
+    delay = estimate_delay(read_settings(past.founding), changes[:-1], changes[-1])
+    return [*planned, *(replace(job, waits_up_to=2 * delay) for job in jobs)]
 
 
 def _plan_job(
@@ -47,10 +53,9 @@ def _plan_job(
         "SECRET": change.secret,
         "CONFIRM_BY": str(change.confirm_by),
         "CHANGE_TIME": str(change.time),
+        "CHANGE_BLOCK": str(change.block),
         "URLS": membership.join_urls(network, organization, releases(network, organization)[1:]),
     }
     needs = tuple(step.id for step in earlier if change.state == "proposed" or step.organization == organization.name)
     step = membership.plan_job(network, organization, CONFIRMATION, {"environment": environment}, account, needs)
-    step = membership.finish_job(replace(step, about="confirm the new rules, and wait for a block that follows them"))
-    # a node that joins later may need hours to download the ledger
-    return membership.without_wait(step) if change.state == "reached" else replace(step, waits_up_to=2 * change.room)
+    return membership.finish_job(replace(step, about="confirm the new rules, and wait for a block that follows them"))

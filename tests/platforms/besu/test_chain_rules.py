@@ -109,7 +109,7 @@ def test_only_an_edit_changes_a_rule():
         (NEW, {"empty_block_period": 9}, [("empty_block_period", "note")]),
         ({**OLD, "consensus": "ibft2"}, {"evm_version": "prague"}, [("evm_version", "warning")]),
         (OLD, {"gas_limit": 10**8}, [("gas_limit", "note")]),
-        (OLD, {"block_period": 2}, [("block_period", "found")]),
+        ({"version": "23.10.2"}, {"block_period": 2}, [("block_period", "note")]),
         (NEW, {"evm_version": "prague"}, [("evm_version", "found")]),
         ({"consensus": "clique"}, {"block_period": 2}, [("block_period", "found")]),
         ({"version": "23.10.2"}, {"gas_limit": 10**8}, [("gas_limit", "found")]),
@@ -120,6 +120,18 @@ def test_only_an_edit_changes_a_rule():
 )
 def test_an_edit_is_announced_or_needs_a_new_ledger(founded, edit, expected):
     assert judge(Past.of(chain(**founded)), chain(**{**founded, **edit})) == expected
+
+
+def test_london_gets_a_block_that_comes_after_the_restarts():
+    past, wanted = Past.of(chain(**OLD)), chain(block_period=2)
+    assert judge(observe(past, wanted), wanted) == [("block_period", "found")]  # no node answers
+    seen = replace(past, ledger=history.observe(past, wanted, NOW, lambda cluster, ref: None, lambda: 5000))
+    assert judge(seen, wanted) == [("block_period", "note")]
+    forked = complete(seen.after(wanted).settle({}, "complete"), chain(evm_version="shanghai"), NOW + 9000)
+    assert chain_rules.build_config(past.founding.platform, forked.ledger.changes) == {
+        "shanghaiTime": NOW + 9840,
+        "transitions": {"qbft": [{"block": 5085, "blockperiodseconds": 2}]},
+    }
 
 
 def test_one_of_several_operators_cannot_change_a_timed_rule():

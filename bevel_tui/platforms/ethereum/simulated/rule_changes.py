@@ -36,6 +36,7 @@ class RuleClock:
         transitions = [entry for entries in config.pop("transitions", {}).values() for entry in entries]
         rules = {name: moment for name, moment in config.items() if self.has_passed(moment)}
         for transition in transitions:
+            # a block number always counts as passed, so `_read_config` leaves it out until the time of its change
             if self.has_passed(transition["block"]):
                 rules |= transition
         return rules
@@ -48,5 +49,5 @@ class RuleClock:
         secret = next(one["secret"]["secretName"] for one in pod["spec"]["volumes"] if one["name"] == "chain-rules")
         if site.view.get("Secret", pod["metadata"]["namespace"], secret) is not None:
             self._marks.add((key, withdraw_at))
-        has_latest = (key, withdraw_at) in self._marks or not self.has_passed(withdraw_at)
+        has_latest = (key, withdraw_at) in self._marks and self.has_passed(withdraw_at)
         return dict(json.loads("{" + call[2 if has_latest else 1].removesuffix(",") + "}"))
