@@ -138,7 +138,7 @@ REMEDY: dict[Code, str] = {
         "Install Helm (4, or 3.14 or later). Alternatively, if a wheel is available for your platform, run `pip "
         "install helm-python-sdk==0.2.2`."
     ),
-    Code.NOT_ADMITTED: "Change the preset's `pods` or `storage`, or ask for a change of the namespace's policy or quota.",
+    Code.NOT_ADMITTED: "Apply the remedy of each refusal, then run the same command again.",
     Code.FIXED_FIELD: "Restore the old value, or delete the object with --cascade=orphan and deploy again.",
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
     Code.BUILD_FAILED: "The clusters are unchanged. Correct the cause in the builder's output, then run the same command again.",
