@@ -11,13 +11,14 @@ from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import DENIED, JobFailed, delete_leftover_jobs, name_job, require_job_rights, run_job
 from bevel_tui.clusters.jobs import needed_rights as needed_rights  # noqa: PLC0414 - until its users import it from jobs
 from bevel_tui.clusters.labels import network_labels
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.reachability.probe_pod.cluster_paths import Look
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
 from bevel_tui.reachability.probe_pod.script import Question, read
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import get_spec
 
 #: maximum number of log lines; enough for 500 hosts with three lines each
@@ -86,8 +87,10 @@ async def _list_egress_policies(access: Access, namespace: str) -> tuple[str, ..
     """The NetworkPolicies that restrict outgoing connections of all pods in a namespace. Empty if they cannot be
     read."""
     try:
-        policies = await access.client.list("networking.k8s.io/v1", "NetworkPolicy", namespace)
-    except ApiError:
+        policies = await evaluate_in(
+            access, lambda running: running.list(access.name, "networking.k8s.io/v1", "NetworkPolicy", namespace)
+        )
+    except BevelError:
         return ()
     return tuple(
         sorted(

@@ -14,7 +14,7 @@ from pathlib import Path
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.entry_points import deploy
-from bevel_tui.ledger.access import ClusterLedger
+from bevel_tui.deploy.ledger_access import ClusterLedger
 from bevel_tui.ledger.read_ledger import open_ledger
 from bevel_tui.network import load, rules
 from bevel_tui.network.model import Network

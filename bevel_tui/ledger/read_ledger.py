@@ -11,8 +11,8 @@ from contextlib import aclosing, asynccontextmanager
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.operation import Operation
 from bevel_tui.deploy.backends import Backends
+from bevel_tui.deploy.ledger_access import ClusterLedger
 from bevel_tui.kube.client import ApiError
-from bevel_tui.ledger.access import ClusterLedger
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.platforms.common.ledger_access import LedgerUnreadable

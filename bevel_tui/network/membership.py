@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 
 from bevel_tui.network.stop_rule import join_names
 from bevel_tui.platforms.common.membership import Member, Membership, list_nodes, list_nodes_with_keys
@@ -29,17 +30,36 @@ def list_absent_members(membership: Membership, network: Network, replaced: Coll
     return [one for one in membership.members if not (one.runs_until_removed or (one.has_key and one.node in nodes))]
 
 
-def list_membership_effects(past: Past, wanted: Network, replaced: Collection[str] = ()) -> list[Effect]:
-    """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys."""
+def list_membership_effects(
+    past: Past, wanted: Network, replaced: Collection[str] = (), listed: Mapping[str, str] | None = None
+) -> list[Effect]:
+    """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys.
+
+    `listed` is the ledger's own answer: the name of each member by its key. Without it, the records count.
+    """
     present, planned = set(list_nodes_with_keys(past)), set(list_nodes(wanted))
     effects: dict[tuple[str, str], Effect] = {}
-    for membership in list_memberships(past, wanted):
+    for recorded in list_memberships(past, wanted):
+        membership = recorded if listed is None else _correct_by_ledger(recorded, listed, planned - present)
         absent = list_absent_members(membership, wanted, replaced)
         leaving = [member for member in absent if member.node in present]
-        returning = [member for member in absent if not member.has_key and member.node in planned]
+        # a ledger remembers the keys of members that it no longer counts
+        returning = [member for member in recorded.members if not member.has_key and member.node in planned]
         for effect in (*_judge_departure(membership, absent, leaving), *_judge_return(membership, returning)):
             effects.setdefault((effect.code, effect.subject), effect)
     return list(effects.values())
+
+
+def _correct_by_ledger(
+    recorded: Membership, listed: Mapping[str, str], joining: Collection[tuple[str, str]]
+) -> Membership:
+    """The list with the members that the ledger counts, and those that join. Nobody vouches for one that no record knows."""
+    if recorded.count_needed is None:
+        return recorded
+    known = {member.release: member for member in recorded.members}
+    members = [known.get(name) or Member("an unknown organization", name) for name in listed.values()]
+    members += [member for member in recorded.members if member.node in joining and member not in members]
+    return replace(recorded, members=tuple(members), needed=recorded.count_needed(len(members)))
 
 
 def _judge_departure(membership: Membership, absent: list[Member], leaving: list[Member]) -> Iterator[Effect]:

@@ -7,6 +7,7 @@ import pytest
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.platforms.common.permanent_facts import Installed
+from bevel_tui.platforms.indy.ledger_transactions import list_validators
 from tests.network.documents import CORDA, ENTERPRISE, FABRIC, INDY, SUBSTRATE, change, network
 
 CODES = {"quorum-lost", "too-few-consenters", "too-few-voters", "member-stays-listed", "listed-keys-deleted"}
@@ -80,3 +81,29 @@ def test_stewards_that_were_never_installed_do_not_count(progress, codes):
     begun = founded.after(network(add(INDY, beta=THREE))).as_begun(founded)
     failed = begun.settle({f"east/beta-ns/beta-steward-{number}": Installed(progress) for number in (1, 2, 3)})
     assert [effect.code for effect in list_effects(failed, network(INDY)) if effect.code in CODES] == codes
+
+
+def write_node(alias, *services):
+    return {
+        "data": {
+            "txn": {"type": "0", "data": {"dest": f"key of {alias}", "data": {"alias": alias, "services": services}}}
+        }
+    }
+
+
+@pytest.mark.parametrize(
+    ("leaving", "later_transactions", "codes"),
+    [
+        (3, [], ["quorum-lost"]),
+        (3, [write_node(f"beta-steward-{number}") for number in (1, 2, 3)], []),
+        (3, [write_node(f"beta-steward-{number}") for number in (1, 2)], ["member-stays-listed"]),
+        (1, [write_node("stranger", "VALIDATOR")], ["quorum-lost"]),
+    ],
+)
+def test_the_pools_answer_outweighs_the_records(leaving, later_transactions, codes):
+    aliases = [
+        f"{name}-steward-{n + 1}" for name, count in (("university", 4), ("beta", leaving)) for n in range(count)
+    ]
+    listed = list_validators([*(write_node(alias, "VALIDATOR") for alias in aliases), *later_transactions])
+    effects = list_effects(Past.of(network(add(INDY, beta={"stewards": leaving}))), network(INDY), listed)
+    assert [effect.code for effect in effects if effect.code in CODES] == codes

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.ledger.access import ClusterLedger
+from bevel_tui.deploy.ledger_access import ClusterLedger
 from bevel_tui.ledger.read_ledger import follow_ledger, open_entry
 from bevel_tui.network.load import load
 from bevel_tui.platforms.fabric.health.transaction import prove

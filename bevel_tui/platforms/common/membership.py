@@ -7,7 +7,7 @@ platform describes its lists here; `network.membership` has the one rule that ju
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from bevel_tui.platforms import names_and_ports
@@ -46,6 +46,8 @@ class Membership:
     role: str
     members: tuple[Member, ...]
     needed: int
+    #: `needed` for another number of members, if the ledger's own answer can correct the list
+    count_needed: Callable[[int], int] | None = None
     #: how to remove members and keep the quorum
     advice: str
     #: False if the deployment takes the members that leave out of the list, or announces itself that it cannot

@@ -38,6 +38,7 @@ Part = Literal[
     "changes",
     "change_rules",
     "members",
+    "member_reader",
     "history",
     "simulation",
     "simulated_services",
@@ -108,6 +109,14 @@ class Members(Protocol):
 
     def list_memberships(self, past: Past, wanted: Network) -> Iterator[Membership]:
         """Each list that the ledger has on its way from `past` to `wanted`."""
+        ...
+
+
+class MemberReader(Protocol):
+    """Module `member_reader`, for a ledger whose administrators change its members without a deployment."""
+
+    async def read_members(self, access: LedgerAccess) -> Mapping[str, str]:
+        """The name of each voting member by its key. Raises LedgerUnreadable."""
         ...
 
 

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
         LedgerChecks,
         LedgerReader,
         LogPatterns,
+        MemberReader,
         Members,
         Part,
         Planner,
@@ -201,6 +202,10 @@ class Platform(PlatformNaming):
         """The ledger's own lists of members; see `Members`. Read them with `network.membership`."""
         module = cast("Members | None", self._load_optional("members"))
         return () if module is None else module.list_memberships(past, wanted)
+
+    def member_reader(self) -> MemberReader | None:
+        """Module `member_reader`, if the platform has one."""
+        return cast("MemberReader | None", self._load_optional("member_reader"))
 
     def connection(self) -> Connection | None:
         """Module `connection`, if the platform has one."""

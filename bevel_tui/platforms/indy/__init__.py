@@ -54,6 +54,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.indy.names",
         "adoption": "bevel_tui.platforms.indy.adoption",
         "rules": "bevel_tui.platforms.indy.rules",
+        "member_reader": "bevel_tui.platforms.indy.ledger_reader",
         "members": "bevel_tui.platforms.indy.members",
         "change_rules": "bevel_tui.platforms.indy.change_rules",
         "simulation": "bevel_tui.platforms.indy.simulated.programs",

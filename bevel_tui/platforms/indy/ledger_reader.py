@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode, PodUnavailable
 from bevel_tui.platforms.indy.checks import public_key
-from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, read_entry, read_size
+from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
 from bevel_tui.platforms.indy.node_addresses import CLIENTS
 from bevel_tui.platforms.indy.probes import send_request
 from bevel_tui.reachability.joined_streams import join_streams
@@ -158,6 +158,14 @@ async def read(
             if entry is not None and entry.transactions[0].id == name:
                 return entry.transactions[0]
     return None
+
+
+async def read_members(access: LedgerAccess) -> dict[str, str]:
+    """See `MemberReader.read_members`."""
+    pool = _Pool(access, list(await access.nodes(CLIENTS)), {})
+    answers = [await pool.ask("pool", 1)]
+    answers += [await pool.ask("pool", number) for number in range(2, read_size(answers[0]) + 1)]
+    return list_validators(answers)
 
 
 def _find_stewards(nodes: Sequence[LedgerNode]) -> dict[str, str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
@@ -76,6 +76,19 @@ def read_entry(ledger: str, answer: Mapping[str, Any], organizations: Mapping[st
         organization=entry.organization,
         transactions=(entry,),
     )
+
+
+def list_validators(answers: Iterable[Mapping[str, Any]]) -> dict[str, str]:
+    """The alias of each node that the pool counts, by its key, from all transactions of the pool ledger in their order.
+
+    A transaction changes only the fields that it has. One with empty `services` demotes its node.
+    """
+    nodes: dict[str, dict[str, Any]] = {}
+    for answer in answers:
+        transaction = (answer.get("data") or {}).get("txn") or {}
+        if _TYPES.get(str(transaction.get("type"))) == "NODE":
+            nodes.setdefault(str(transaction["data"]["dest"]), {}).update(transaction["data"].get("data") or {})
+    return {key: str(node.get("alias")) for key, node in nodes.items() if "VALIDATOR" in (node.get("services") or ())}
 
 
 def _find_subject(content: Mapping[str, Any]) -> str:

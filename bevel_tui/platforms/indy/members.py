@@ -15,7 +15,7 @@ from bevel_tui.platforms.indy import history
 from bevel_tui.platforms.indy.settings import count_needed_stewards
 from bevel_tui.records.network import Network
 
-_ADVICE = "add stewards first, or let a trustee demote these nodes (a NODE transaction with empty `services`) before you consent"
+_ADVICE = "first add stewards, or let a trustee demote these nodes (a NODE transaction with empty `services`)"
 
 
 def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
@@ -34,4 +34,11 @@ def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
             (owner, place[2]), Member(owner, place[2], has_key=owner in with_keys or place not in listed)
         )
     needed = count_needed_stewards(len(members))
-    yield Membership(service="the pool", role="steward", members=tuple(members.values()), needed=needed, advice=_ADVICE)
+    yield Membership(
+        service="the pool",
+        role="steward",
+        members=tuple(members.values()),
+        needed=needed,
+        count_needed=count_needed_stewards,
+        advice=_ADVICE,
+    )

@@ -14,18 +14,21 @@ from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.interfaces import Cluster, PlanLike
 from bevel_tui.clusters.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.deploy.dns.addresses import locate_endpoints
 from bevel_tui.kube.client import ApiError, KubeClient, ref_of
 from bevel_tui.kube.port_forward import forward_port
-from bevel_tui.ledger.pod_lines import follow_pod_lines
 from bevel_tui.network.model import Network
+from bevel_tui.plan.running.ledger_members import LedgerMembers
 from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
+from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.objects import Object, get_labels
 from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
@@ -161,3 +164,12 @@ class ClusterLedger(ClusterPods):
     def _add_labels(self, obj: Object) -> Object:
         labels = {**network_labels(self._network.name), FOR_CONTRACTS: "true", **get_labels(obj)}
         return {**obj, "metadata": {**obj["metadata"], "labels": labels}}
+
+
+async def read_ledger_members(clusters: Mapping[str, Access], question: LedgerMembers) -> Mapping[str, str] | None:
+    """The reader for that question."""
+    reader = platform(question.network.platform.type).member_reader()
+    try:
+        return reader and await reader.read_members(ClusterLedger(question.network, question.plan, clusters))
+    except (LedgerUnreadable, BevelError, ApiError):
+        return None
