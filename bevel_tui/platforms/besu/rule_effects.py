@@ -64,7 +64,6 @@ def _list_timed_effects(past: Past, wanted: Network) -> Iterator[Effect]:
 def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """The reason why the running chain cannot get these rules. Empty if it can."""
     besu, ledger = versions.read_settings(wanted), read_history(past)
-    changes = ledger.changes
     if any(organization.state == "existing" for organization in wanted.organizations):
         return _ADOPTED
     if others := [organization.name for organization in wanted.organizations if not organization.managed]:
@@ -72,7 +71,9 @@ def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules
             f"all nodes must get the change before one point in time, and this run cannot confirm that for {', '.join(others)}. "
             "A node without it would leave the chain. One operator must deploy it with access to all clusters"
         )
-    if changes and (changes[-1].state == "proposed" or (changes[-1].state == "confirmed" and changes[-1].block)):
+    # only the clusters tell whether an incomplete run has got its change confirmed
+    last = ledger.changes[-1] if ledger.changes and ledger.observed_at else None
+    if last is not None and (last.state == "proposed" or (last.state == "confirmed" and last.block)):
         return "the previous change of the rules has not ended; to keep the ledger, first deploy its preset again"
     if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
         return "a fork cannot be undone"

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
 from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable
-from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.ledger.abi import Abi
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, allow_long_answers, send_batch
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
@@ -120,6 +120,8 @@ class NodeSession:
         elif abi is not None:
             version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
             remedy = f"Nothing was sent. If the contract uses instructions that this chain lacks, compile it with `--evm-version {version}`."
+            if version in FORKS[:-1]:
+                remedy += f" Or set `platform.evm_version: {FORKS[-1]}`, and deploy; the ledger stays."
         else:
             remedy = "To test the nodes, run `bevel-tui check`."
         return BevelError(Code.CONTRACT_REFUSED, f"Node {self._name} refused the request: {message}", remedy=remedy)
