@@ -45,7 +45,8 @@ class Broken(NamedTuple):
 
     `outside` is what is wrong outside of the cluster, with the pattern of pods that meet it; `lasts`: nobody repairs it there,
     the command alone must. `fault` is one of the sandbox's own. `later`: seconds that pass before anybody looks. `typed`: the
-    code whose command is typed, where that is not the first root's."""
+    code whose command is typed, where that is not the first root's. `by_owner` is the repair of an object that belongs to
+    somebody else, for which the diagnosis only prints a command that reads."""
 
     name: str
     lines: str
@@ -56,6 +57,7 @@ class Broken(NamedTuple):
     fault: str = ""
     later: float = 0.0
     typed: str = ""
+    by_owner: str = ""
 
     @property
     def simulated(self) -> bool:
@@ -187,12 +189,19 @@ BROKEN: tuple[Broken, ...] = (
         "statefulset/fabric-peernode-peer0",
         typed="WL-ZERO",
     ),
-    Broken("orderers-cut-off", _applied(_POLICY), r"only-ours", "networkpolicy/only-ours"),
+    Broken(
+        "orderers-cut-off",
+        _applied(_POLICY),
+        r"only-ours",
+        "networkpolicy/only-ours",
+        by_owner="k delete networkpolicy only-ours",
+    ),
     Broken(
         "nodes-cordoned",
         "kubectl cordon bevel-east-node-1 bevel-east-node-2 bevel-east-node-3; k delete pod fabric-peernode-peer0-0 --wait=false",
         r"cordoned|unschedulable",
         "pod/fabric-peernode-peer0-0",
+        by_owner=f"kubectl uncordon {_NODES}",
     ),
     Broken(
         "quota-of-no-pods",
@@ -200,7 +209,13 @@ BROKEN: tuple[Broken, ...] = (
         r"quota",
         "statefulset/fabric-peernode-peer0",
     ),
-    Broken("host-taken-by-an-older-route", _TAKEN, r"old-orderer", "ingress/orderer1"),
+    Broken(
+        "host-taken-by-an-older-route",
+        _TAKEN,
+        r"old-orderer",
+        "ingress/orderer1",
+        by_owner="kubectl -n default delete ingress old-orderer",
+    ),
     Broken("job-suspended", _applied(_JOB), r"Job backup is suspended", "job/backup"),
     Broken(
         "chaincode-scaled-to-nothing",
@@ -213,6 +228,7 @@ BROKEN: tuple[Broken, ...] = (
         f"{_applied(_HOOK)}\nk delete pod fabric-peernode-peer0-0 --wait=false",
         r"check\.left\.example",
         "statefulset/fabric-peernode-peer0",
+        by_owner="kubectl delete validatingwebhookconfiguration left-behind",
     ),
     Broken(
         "namespace-restricts-pods",
@@ -500,6 +516,8 @@ async def play(fault: Broken, person: Person, *, compare: bool = True) -> Played
         # whoever types it has a terminal, and says yes there
         command = re.sub(r"(bevel-tui deploy .*)$", r"\1 --yes", first.command)
         await person.run(command)
+    if fault.by_owner:
+        await person.run(fault.by_owner)
     end = clock() + MENDED
     found = await person.look()
     while clock() < end and found.findings:

@@ -53,7 +53,8 @@ TYPED = {
 #: codes whose commands act and are typed nowhere
 NOT_TYPED = {
     "RUN-FAILED",  # its command is that of HELM-MISSING
-    "SVC-NONODE",  # simulated load balancers ignore the label that it removes
+    "POD-HUNG",  # these two need a whole ledger: tests/sandbox/test_partition.py
+    "LEDGER-ROUNDS",
 }
 #: two networks share the work, by their defaults
 HALVES = {2024: BROKEN[: len(BROKEN) // 2], 2026: BROKEN[len(BROKEN) // 2 :]}
@@ -79,5 +80,5 @@ async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path:
 
 def test_every_command_that_acts_is_typed() -> None:
     acting = {finding.code for finding in FINDINGS if finding.effect != "reads" and finding.command}
-    assert acting == {*TYPED.values(), *NOT_TYPED}
+    assert acting == {*(TYPED[fault.name] for fault in BROKEN if not fault.by_owner), *NOT_TYPED}
     assert list(TYPED) == [fault.name for fault in BROKEN]

@@ -38,24 +38,24 @@ def find_line(events):
     return next(event.result for event in events if event.type == "check-done" and event.result.id == "ledger-works")
 
 
+async def wait_for_health(watching, is_reached):
+    async with asyncio.timeout(120):
+        while True:
+            if is_reached(health := await ask_nodes_once(watching, watching.now().networks[0].name)):
+                return health
+            await asyncio.sleep(0.5)
+
+
 @asynccontextmanager
 async def strike(world, watching, fault, after=lambda: None):
     """Yield the health and the root causes once the nodes show the fault, and wait for silence after its end."""
-
-    async def wait_until(*, is_broken):
-        async with asyncio.timeout(90):
-            while True:
-                health = await ask_nodes_once(watching, watching.now().networks[0].name)
-                if bool(health.cuts or health.broken_links) if is_broken else not health.reason:
-                    return health
-                await asyncio.sleep(0.5)
-
     heal = await activate_fault(world, {}, fault)
     await asyncio.sleep(0.5)
     after()
-    yield await wait_until(is_broken=True), api.diagnose(watching.now()).roots
+    health = await wait_for_health(watching, lambda health: health.cuts or health.broken_links)
+    yield health, api.diagnose(watching.now()).roots
     await heal()
-    await wait_until(is_broken=False)
+    await wait_for_health(watching, lambda health: not health.reason)
 
 
 async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
@@ -68,6 +68,9 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
             assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
             line = find_line([event async for event in api.check(network, options)])
             assert (line.status, line.summary) == ("failed", health.sentence)
+            restart = next(one for one in api.actions(watching.now(), root) if one.kind == "restart-pod")
+            assert (await api.act(restart, kubeconfig=options.kubeconfig)).ok
+            await wait_for_health(watching, lambda health: health.answer == "yes")
 
         async with strike(world, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
             assert health.sentence == "takes transactions, but CouchDB of peer1 of supplychain does not answer"
@@ -100,9 +103,7 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
     network = api.load("besu-two-clusters")
     async with deploy_and_watch(network, tmp_path) as (world, watching, options):
         await activate_fault(world, {}, "late-rounds:*validator-[12]-0")
-        async with asyncio.timeout(120):
-            while not (await ask_nodes_once(watching, network.name)).has_grown_rounds:
-                await asyncio.sleep(2)
+        await wait_for_health(watching, lambda health: health.has_grown_rounds)
         assert [root.code for root in api.diagnose(watching.now()).roots] == ["LEDGER-ROUNDS"]
         events = [event async for event in api.deploy(network, options)]
         assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")
