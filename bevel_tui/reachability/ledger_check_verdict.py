@@ -1,4 +1,7 @@
-"""One line per network: does the ledger work, and between whom? Told from the answers of all its nodes. Pure."""
+"""What the checks of a network's nodes add up to. Pure.
+
+The summary follows the answer in the Ledger line (`diagnosis.health.ledger_line`). That of a problem is a clause that fits after "but".
+"""
 
 from __future__ import annotations
 
@@ -54,7 +57,7 @@ def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, 
             cluster=cluster,
             target=network,
             status="failed" if wrong else "warning",
-            summary=f"{'not working on all nodes' if wrong else 'working, with a warning'}: {cause}",
+            summary=f"{'a check has failed' if wrong else 'a check warns'}: {cause}",
             code="ledger-not-everywhere",
             evidence=tuple(f"{r.cluster}: {r.target}: {r.summary}" for r in (*wrong, *doubtful)),
             remedy=first.remedy,
@@ -71,8 +74,7 @@ def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, 
             cluster=cluster,
             target=network,
             status="warning",
-            summary=f"only {len(answered)} of {len(answered | unasked)} addresses could be tested, which is not "
-            "enough to determine whether the ledger is working",
+            summary=f"only {len(answered)} of {len(answered | unasked)} addresses could be tested from this machine",
             code="ledger-not-everywhere",
             evidence=tuple(sorted(f"{r.cluster}: {r.target}: {r.summary}" for r in nodes)),
             remedy="Fix the problems reported by the failed checks, then run the check again.",
@@ -87,7 +89,7 @@ def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, 
         cluster=cluster,
         target=network,
         status="ok",
-        summary=", ".join(sentences) + (f" ({len(unasked)} not checked)" if unasked else ""),
+        summary="; ".join(sentences) + (f" ({len(unasked)} not checked)" if unasked else ""),
         evidence=tuple(sorted(f"{r.cluster}: {r.target}: {r.summary}" for r in nodes if r.status != "skipped")),
     )
 

@@ -120,17 +120,18 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
         releases = {
             e.release for e in network.endpoints if (e.cluster, e.organization) == (place.cluster, place.organization)
         }
-        hung = {
-            s.node.release
-            for s in judge_health(snapshot, network).nodes
-            if s.silent_programs and s.node.organization == place.organization
+        # a pod that is not ready may only be waiting, which `_judge_node` tells apart
+        broken = {
+            one.state.node.release: "warning" if one.link == "blocks" else "failed"
+            for one in judge_health(snapshot, network).broken_links
+            if one.link != "pod" and one.state.node.organization == place.organization
         }
         for step in network.steps:
             if step.release in releases and (step.cluster, step.organization) == (place.cluster, place.organization):
                 if cluster is None or row.state in {"unknown", "stopped"}:
                     state = "stopped" if row.state == "stopped" else "unknown"
                 else:
-                    state = "failed" if step.release in hung else _judge_node(cluster, step, diagnosis)
+                    state = broken.get(str(step.release)) or _judge_node(cluster, step, diagnosis)
                 nodes.append((str(step.release), Node(name_role(str(step.release), place.organization or ""), state)))
     return nodes
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.diagnosis.rules.not_yet_created import has_inventory, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
 from bevel_tui.records.snapshot import Snapshot
 
 

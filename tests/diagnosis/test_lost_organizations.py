@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.rules.dependencies import Needs, Thing
-from bevel_tui.diagnosis.rules.not_yet_created import may_be_deployed
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import CREATED, HOME, founding_name, inventory_name

@@ -87,7 +87,7 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
         await scale(run, "east", orderers[0], 0)
         told = await check(run)
         assert "ledger-stopped-consenter" in told, told[None].summary
-        assert told[None].summary.startswith("working, with a warning")
+        assert (told[None].status, told[None].facts["answer"]) == ("warning", "yes")
         await scale(run, "east", orderers[1], 0)
         told = await check(run, transaction=True)
         assert "ledger-no-quorum" in told, told[None].summary

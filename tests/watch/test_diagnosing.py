@@ -16,7 +16,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.diagnosis.rules.not_yet_created import at_work
+from bevel_tui.diagnosis.relations.network_presence import at_work
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot_file import load, save

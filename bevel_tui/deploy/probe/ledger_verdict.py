@@ -57,7 +57,7 @@ async def judge_ledger(
 async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, Access]) -> Health | None:
     """The health of the nodes, for the run that holds the Lease. None if no cluster can forward ports."""
     snapshot = await _read_snapshot(network, plan, clusters, (), holds_lease=True)
-    return snapshot and judge_health(snapshot, snapshot.networks[0])
+    return None if snapshot is None else judge_health(snapshot, snapshot.networks[0])
 
 
 async def _read_snapshot(

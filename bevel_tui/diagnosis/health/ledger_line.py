@@ -28,7 +28,7 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     if health.answer == "yes" and health.blocked:
         facts["not-from"] = " ".join(health.blocked)
     if health.answer == "yes" and not health.reason and line.status != "ok":
-        summary += f", but is {line.summary}"
+        summary += f", but {line.summary}"
     elif line.summary and not health.reason:
         summary += f"; {line.summary}"
     changes: dict[str, object] = {"summary": summary, "facts": facts}

@@ -10,7 +10,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, r
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
 
-#: the link that each check tests, the nearest to the ledger first. A request that fails on a complete way blames the gateway
+#: the link that each check tests, the nearest to the ledger first. A request can fail anywhere behind the load balancer
 _LINKS: dict[str, Link] = {
     "route-backend": "Service",
     "route-object": "route",
@@ -43,8 +43,13 @@ def find_broken_links(
             tests = ((check, endpoint) for check in failures for endpoint in endpoints if _is_test_of(check, endpoint))
             if test := next(tests, None):
                 check, endpoint = test
-                reason = f"the {_LINKS[check.id]} of {state.node} fails ({check.summary.rstrip('.')})"
-                yield BrokenLink(_LINKS[check.id], state, reason, endpoint.host)
+                link = _LINKS[check.id]
+                clause = (
+                    f"{state.node} gives no answer through its gateway"
+                    if link == "gateway"
+                    else f"the {link} of {state.node} fails"
+                )
+                yield BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", endpoint.host)
 
 
 def list_client_endpoints(network: NetworkFacts, shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:

@@ -8,14 +8,11 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.finding import Pending
 from bevel_tui.diagnosis.object_fields import age
-from bevel_tui.diagnosis.relations.network_presence import at_work, has_inventory, is_stopped, may_be_deployed
+from bevel_tui.diagnosis.relations.network_presence import at_work, has_inventory
 from bevel_tui.records.network_record import CREATED, HOME, founding_name
 from bevel_tui.records.objects import find_condition
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedStep, Snapshot
 from bevel_tui.records.steps import ObjectRef
-
-#: other packages still import these four from here
-__all__ = ["at_work", "has_inventory", "is_stopped", "may_be_deployed"]
 
 #: seconds after the end of a Job in which its results may not have been observed yet
 _LAG = 15.0
