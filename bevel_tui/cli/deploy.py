@@ -120,6 +120,7 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
         allow_destructive=options.allow_destructive,
         forget_clusters=options.forget_clusters,
         corrections=options.corrections,
+        left_alone=shared.get_left_alone(),
     )
     if not (options.sandbox or options.local or options.yes):
         await confirm_effects(

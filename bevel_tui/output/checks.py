@@ -18,7 +18,7 @@ from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
 from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
-from bevel_tui.views.host_rows import is_bad, list_rows_by_origin
+from bevel_tui.views.host_rows import fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, clean, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, wrap
@@ -27,7 +27,7 @@ JSON_VERSION = 1
 
 _ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
 #: lines of a small terminal that remain beside the Ledger line, the counts and the shell's prompt
-_SCREEN = 19
+_SCREEN = 18
 #: the most lines of the table, with and without a failure
 _SHORT_TABLE, _LONG_TABLE = 8, 24
 #: the most facts of evidence for one problem
@@ -78,7 +78,7 @@ def print_reachability(paper: Paper, results: Sequence[CheckResult]) -> None:
     for problem in shown:  # the lines that remain go to the evidence, which often holds the reason
         evidence = []
         for fact in problem.evidence[:_EVIDENCE]:
-            if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room:
+            if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room or (problem is shown[0] and not evidence):
                 evidence.append(fact)
                 room -= needed
         paper.problem(replace(problem, evidence=tuple(evidence)))
@@ -92,16 +92,18 @@ def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list
     states = {origin: host_table.judge_origin(rows) for origin, rows in rows_by_origin.items()}
     shown = min(states, key=lambda origin: states[origin] != "failed")
     rows = [row for row in rows_by_origin[shown] if row.host]
+    if "failed" in states.values() and not any(row.state == "failed" for row in rows):
+        return []  # the failure is not about a host name, so the problem needs the room
     most = _SHORT_TABLE if "failed" in states.values() else _LONG_TABLE
     table = host_table.draw_table(rows, canvas)
     if len(table) > most:
-        table = host_table.draw_table(rows, canvas, folds=True)
+        table = host_table.draw_table(fold_rows(rows), canvas)
     lines = [entry.line for entry in table]
     if len(lines) > most:
         last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
         hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
         lines = [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
-    title: list[Span] = [(f"From {host_table.name_origin(shown)}", "bold")]
+    title: list[Span] = [(f"Checked from {host_table.name_origin(shown)}", "bold")]
     others = [origin for origin in states if origin != shown]
     title += [("   also from", "dim")] if others else []
     for origin in others:

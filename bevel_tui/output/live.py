@@ -25,7 +25,7 @@ from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
 #: the view does not use more of a large terminal: cells, and lines for the table of steps
-_WIDEST, _MOST_STEPS = 110, 9
+_WIDEST, _MOST_STEPS = 110, 11
 
 
 def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
@@ -44,9 +44,7 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     if (room := canvas.height - len(lines) - max(len(needs), 3)) >= 2:
         lines += draw(describe_run(view), within(room)).lines
     lines += needs
-    gap: list[Line] = [()] if needs else []
-    if steps := list_activity(view, now, within(min(_MOST_STEPS, canvas.height - len(lines) - len(gap)))):
-        lines += [*gap, *steps]
+    lines += list_activity(view, now, within(min(_MOST_STEPS, canvas.height - len(lines))))
     return [within(1).fit(*line) for line in lines[: canvas.height]]
 
 

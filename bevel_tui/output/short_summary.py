@@ -73,7 +73,7 @@ def write(
             if (proof := ledger(view.checks))
             else [],
         ),
-        _Section("Names", _describe_names(view, paper)),
+        _Section("Hosts", _describe_names(view, paper)),
         _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
         warnings,
         addresses,

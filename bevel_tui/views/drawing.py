@@ -15,7 +15,7 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from bevel_tui.views.state_labels import Line, Span, glyph, plural, style
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, measure
 
 #: the state of a part of a network that is not deployed yet, and about which nothing is known
 PLANNED = "planned"
@@ -28,6 +28,8 @@ _WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting
 _NARROWEST, _WIDEST, _ARROWS, _MARGIN = 18, 48, 9, 1
 #: cells that a box needs for a topic and its note, such as a domain
 _TOPIC_BOX = 36
+#: cells between clusters that are drawn as words
+_GAP = 2
 
 
 class Node(NamedTuple):
@@ -90,6 +92,7 @@ class Drawing:
     links: Mapping[tuple[str, str], str] = field(default_factory=dict)
     caption: str = ""
     topics: tuple[str, ...] = ()
+    fills_width: bool = False
 
 
 class Picture(NamedTuple):
@@ -152,10 +155,9 @@ def draw(drawing: Drawing, canvas: Canvas, selected: Part | None = None) -> Pict
 def _draw_topics(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
     """Boxes if they fit side by side, else a table."""
     if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
-        for detail in (_Detail.ROLES, _Detail.TOTALS):
-            picture = _draw_boxes(drawing, canvas.width, detail, selected)
-            if len(picture.lines) <= canvas.height:
-                return picture
+        picture = _draw_boxes(drawing, canvas.width, _Detail.TOTALS, selected)
+        if len(picture.lines) <= canvas.height:
+            return picture
     return _draw_table(drawing, canvas, selected)
 
 
@@ -199,18 +201,24 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Pict
 
 def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Part | None) -> Picture:
     clusters = drawing.clusters
-    is_pair = len(clusters) == 2 and width >= 2 * (_TOPIC_BOX if drawing.topics else _NARROWEST) + _ARROWS
+    is_pair = len(clusters) == 2 and width >= 2 * _NARROWEST + _ARROWS and not drawing.topics
     has_bus = len(clusters) > 1 and not is_pair and not drawing.topics
     gap, margin = (_ARROWS if is_pair else 1), (_MARGIN if has_bus else 0)
     row_count = -(-len(clusters) // max(1, (width - margin + gap) // (_NARROWEST + gap)))
     per_row = -(-len(clusters) // row_count)
-    box_width = min(width if drawing.topics else _WIDEST, (width - margin - gap * (per_row - 1)) // per_row)
+    box_width = min(width if drawing.fills_width else _WIDEST, (width - margin - gap * (per_row - 1)) // per_row)
     left = max(0, (width - margin - per_row * box_width - gap * (per_row - 1)) // 2)
     rows = [clusters[start : start + per_row] for start in range(0, len(clusters), per_row)]
 
     picture = Picture([], {})
     for number, row in enumerate(rows):
-        contents = [_list_content(cluster, Canvas(box_width - 4), detail, selected) for cluster in row]
+        inner = Canvas(box_width - 4)
+        contents = [
+            _list_phases(cluster, drawing.topics, inner)
+            if drawing.topics
+            else _list_content(cluster, inner, detail, selected)
+            for cluster in row
+        ]
         height, top = max(map(len, contents)) + 2, len(picture.lines)
         boxes = []
         for index, (cluster, content) in enumerate(zip(row, contents, strict=True)):
@@ -246,29 +254,31 @@ def _frame_box(
 ) -> list[Line]:
     edge = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}.get(cluster.state, "dim")
     title = Canvas(canvas.width - 6).fit(_sign_state(cluster.state), (cluster.name, "match" if is_selected else "bold"))
+    if cluster.phases:  # the lines tell the state, so a bright frame would only look like the focus
+        edge = "cyan" if is_selected else "dim"
+        owners = ", ".join(organization.name for organization in cluster.organizations)
+        title = Canvas(canvas.width - 6).fit(*title, (f"  {owners}" if owners else "", "dim"))
     gateway_sign = _sign_state(cluster.gateway_state) if cluster.gateway else ""
     foot = Canvas(canvas.width - 6).fit(
         gateway_sign, cluster.gateway, (f"  {cluster.domain}" if cluster.domain else "", "dim")
     )
-    if cluster.domain and _measure(foot) >= canvas.width - 6:  # half a domain says nothing
+    if cluster.domain and measure(foot) >= canvas.width - 6:  # half a domain says nothing
         foot = Canvas(canvas.width - 6).fit(gateway_sign, cluster.gateway)
 
     def draw_border(start: str, label: Line, end: str) -> Line:
         spaced = ((" ", ""), *label, (" ", "")) if label else ()
-        return ((start, edge), *spaced, ("─" * (canvas.width - 3 - _measure(spaced)) + end, edge))
+        return ((start, edge), *spaced, ("─" * (canvas.width - 3 - measure(spaced)) + end, edge))
 
     lines = [draw_border("╭─", title, "╮")]
     for inner, _ in [*content, *[((), None)] * (canvas.height - 2 - len(content))]:
         if inner is None:
             lines.append(draw_border("├─", (), "┤"))
         else:
-            lines.append((("│ ", edge), *inner, (" " * (canvas.width - 4 - _measure(inner)), ""), (" │", edge)))
+            lines.append((("│ ", edge), *inner, (" " * (canvas.width - 4 - measure(inner)), ""), (" │", edge)))
     return [*lines, draw_border("╰┬" if has_bus else "╰─", foot, "╯")]
 
 
 def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: Part | None) -> list[_Inner]:
-    if cluster.phases:
-        return _list_phases(cluster, canvas, detail, selected)
     content: list[_Inner] = []
     if detail is _Detail.TOTALS:
         nodes = [node for organization in cluster.organizations for node in organization.nodes]
@@ -289,28 +299,21 @@ def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected
     return [*content, *gap] if content else [(canvas.fit(("no organization", "dim")), None)]
 
 
-def _list_phases(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: Part | None) -> list[_Inner]:
-    """A line for each phase. If there is room, the organizations come first."""
-    content: list[_Inner] = []
-    if detail is not _Detail.TOTALS and cluster.organizations:
-        for organization in cluster.organizations:
-            part = Part(cluster.name, organization.name, organization.network)
-            sign = _sign_state(organization.state) if organization.state in ("failed", "warning") else ""
-            name = (sign, (organization.name, "match" if part == selected else ""))
-            content.append((_spread(canvas, name, ((plural(len(organization.nodes), "node"), "dim"),)), part))
-        content.append((None, None))
-    width = max(10, *(len(phase.title) for phase in cluster.phases)) + 1
-    for phase in cluster.phases:
-        emphasis = style(phase.state) if phase.state in ("failed", "warning", "waiting", PLANNED) else ""
-        words = (
-            _sign_state(phase.state, always=True),
-            (phase.title.ljust(width), emphasis),
-            (phase.note, emphasis or "dim"),
-        )
-        room = canvas.width - _measure(words) - 2
+def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> list[_Inner]:
+    """A line for each topic, also if the cluster lacks it, so that the lines of all boxes match."""
+    phases = {phase.title: phase for phase in cluster.phases}
+    width = max(9, *map(len, topics)) + 2
+    lines = []
+    for title in topics:
+        if (phase := phases.get(title)) is None:
+            lines.append(canvas.fit((f"  {title:<{width}}none here", "dim")))
+            continue
+        emphasis = style(phase.state) if phase.state in ("failed", "warning", PLANNED) else ""
+        words = (_sign_state(phase.state, always=True), (title.ljust(width), emphasis), (phase.note, emphasis or "dim"))
+        room = canvas.width - measure(words) - 2
         nodes = _draw_nodes(phase.nodes, room) if len(phase.nodes) <= room else ()
-        content.append((canvas.fit(*words, "  " if nodes else "", *nodes), None))
-    return content
+        lines.append(canvas.fit(*words, "  " if nodes else "", *nodes))
+    return [(line, None) for line in lines]
 
 
 def _draw_roles(nodes: Sequence[Node], canvas: Canvas, detail: _Detail) -> list[Line]:
@@ -368,36 +371,34 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     broken = [f"{start} → {end}" for (start, end), state in drawing.links.items() if state == "failed"]
     captions = [canvas.fit((f"✗ no connection: {', '.join(broken)}", "bold red"))] if broken else []
     captions += [canvas.fit((drawing.caption, "dim"))] if drawing.caption else []
-    return [((" " * ((canvas.width - _measure(line)) // 2), ""), *line) for line in captions]
+    return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 
 
 def _draw_words(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
-    """Each cluster as its name and nodes, on as few lines as the canvas has."""
-    picture = Picture([], {})
-    per_line = -(-len(drawing.clusters) // max(1, canvas.height))
-    room = max(2, (canvas.width + 3) // per_line - 3)
-    for start in range(0, len(drawing.clusters), per_line):
-        spans: list[Span] = []
-        columns: dict[Part, range] = {}
-        for cluster in drawing.clusters[start : start + per_line]:
-            spans += [(" ─ ", "dim")] if spans else []
+    """Each cluster as its name and nodes, in columns, on as few lines as hold them."""
+    picture, clusters = Picture([], {}), drawing.clusters
+    nodes_of = [[node for box in cluster.organizations for node in box.nodes] for cluster in clusters]
+    needed = max(cell_len(c.name) + 3 + min(len(nodes), 8) for c, nodes in zip(clusters, nodes_of, strict=True)) + _GAP
+    line_count = min(max(1, canvas.height), -(-len(clusters) // max(1, (canvas.width + _GAP) // needed)))
+    per_line = -(-len(clusters) // line_count)
+    pitch = max(2 + _GAP, min(needed + 4, (canvas.width + _GAP) // per_line))
+    left = max(0, (canvas.width + _GAP - per_line * pitch) // 2)
+    for start in range(0, len(clusters), per_line):
+        spans: list[Span] = [(" " * left, "")]
+        line = len(picture.lines)
+        for cluster, nodes in zip(clusters[start : start + per_line], nodes_of[start:], strict=False):
             is_selected = selected is not None and selected.cluster == cluster.name
-            word = Canvas(room).fit(_sign_state(cluster.state), (cluster.name, "match" if is_selected else "bold"))
-            nodes = _draw_nodes(
-                [node for box in cluster.organizations for node in box.nodes], room - _measure(word) - 1
+            word = Canvas(pitch - _GAP).fit(
+                _sign_state(cluster.state), (cluster.name, "match" if is_selected else "bold")
             )
-            if _measure(word) + _measure(nodes) < room:
-                word = (*word, (" ", ""), *nodes)
-            columns[Part(cluster.name)] = range(_measure(spans), _measure(spans) + _measure(word))
-            spans += word
-        line, left = len(picture.lines), max(0, (canvas.width - _measure(spans)) // 2)
-        picture.places.update(
-            {
-                part: (range(line, line + 1), range(cells.start + left, cells.stop + left))
-                for part, cells in columns.items()
-            }
-        )
-        picture.lines.append(canvas.fit(" " * left, *spans))
+            signs = _draw_nodes(nodes, pitch - _GAP - measure(word) - 1)
+            word = (*word, (" ", ""), *signs) if measure(word) + measure(signs) < pitch - _GAP else word
+            picture.places[Part(cluster.name)] = (
+                range(line, line + 1),
+                range(measure(spans), measure(spans) + measure(word)),
+            )
+            spans += [*word, (" " * (pitch - measure(word)), "")]
+        picture.lines.append(canvas.fit(*spans[:-1]))
     return picture
 
 
@@ -409,21 +410,17 @@ def _sign_node(state: str) -> str:
     return _NODE_SIGNS.get(state, "○")
 
 
-def _measure(spans: Iterable[Span]) -> int:
-    return sum(cell_len(text) for text, _ in spans)
-
-
 def _spread(canvas: Canvas, left: Sequence[Span | str], right: Line) -> Line:
     """One line with `right` at its end. `left` is cut if both do not fit."""
-    start = Canvas(max(1, canvas.width - _measure(right) - 1)).fit(*left)
-    return canvas.fit(*start, " " * (canvas.width - _measure(start) - _measure(right)), *right)
+    start = Canvas(max(1, canvas.width - measure(right) - 1)).fit(*left)
+    return canvas.fit(*start, " " * (canvas.width - measure(start) - measure(right)), *right)
 
 
 def _flow(words: Iterable[Line], width: int) -> list[Line]:
     """The words side by side, on as many lines as they need."""
     lines: list[Line] = []
     for word in words:
-        if lines and _measure(lines[-1]) + 2 + _measure(word) <= width:
+        if lines and measure(lines[-1]) + 2 + measure(word) <= width:
             lines[-1] = (*lines[-1], ("  ", ""), *word)
         else:
             lines.append(word)

@@ -7,8 +7,9 @@ results by their ids and targets. A problem that belongs to no name gets a row o
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
+from itertools import takewhile
 
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
 from bevel_tui.views.checks import CELL, about, place
@@ -16,7 +17,7 @@ from bevel_tui.views.checks import CELL, about, place
 HERE = "here"
 #: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
 PENDING, UNUSED = "planned", ""
-STAGES = ("DNS", "TCP", "TLS")
+STAGES = ("DNS", "TCP", "TLS", "Route")
 _WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
 _DNS = ("dns-resolves", "dns-address")
 #: the checks whose target creates a row
@@ -41,6 +42,8 @@ _SHORT_ANSWERS = {
     "tls-expired": "certificate expired",
     "tls-expires-soon": "certificate expires soon",
     "protocol-timeout": "no response",
+    "ledger-few-peers": "lacks some peers",
+    "ledger-missing-peers": "lacks some peers",
     "route-missing": "no route",
     "route-no-service": "Service is missing",
     "route-nobody-ready": "no pod is ready",
@@ -60,10 +63,14 @@ class HostRow:
     seconds: float | None = None
     #: all results about the name, in the order of a connection
     checks: tuple[CheckResult, ...] = ()
+    #: the number of names that this row stands for
+    size: int = 1
 
     @property
     def key(self) -> tuple[str, ...]:
         """Identifies the row while results arrive."""
+        if self.size > 1:
+            return (self.cluster, self.state, self.answer)
         return (self.cluster, self.host) if self.host else (self.cluster, self.checks[0].id, self.checks[0].target)
 
     @property
@@ -90,9 +97,11 @@ def list_rows_by_origin(checks: Sequence[CheckResult], *, is_running: bool = Fal
             by_origin.setdefault(check.vantage, []).append(check)
     rows_by_origin: dict[str, list[HostRow]] = {}
     for origin, results in by_origin.items():
-        rows = _list_local_rows(results, is_running) if origin == HERE else _list_pod_rows(results)
-        addresses = {row.key: row.addresses for row in rows_by_origin.get(HERE, ())}
-        rows = [replace(row, addresses=addresses.get(row.key, row.addresses)) for row in rows]
+        if origin == HERE:
+            rows = _list_local_rows(results, is_running)
+        else:
+            local_rows = {row.key: row for row in rows_by_origin.get(HERE, ())}
+            rows = [_complete_pod_row(row, local_rows.get(row.key), results) for row in _list_pod_rows(results)]
         rows_by_origin[origin] = _sort_rows([*rows, *_list_other_problems(results, rows)])
     return rows_by_origin
 
@@ -157,6 +166,7 @@ def _build_local_row(
         return find_worst_state((check.status for check in checks if check.id in ids), missing)
 
     dns, tcp, tls = judge_stage(*_DNS), judge_stage("tcp-connect"), judge_stage("tls-handshake")
+    route = judge_stage("route-object", "route-backend", "route-certificate", "route-address")
     # that a name is open to strangers is no fault of the way to it, so the problem has a row of its own
     checks = tuple(check for check in checks if check.category != "exposure")
     problem = _find_problem(checks)
@@ -171,7 +181,7 @@ def _build_local_row(
     else:
         state, answer = (PENDING, "") if is_running else ("skipped", "not checked")
     seconds = sum(passed[-1].phases.values()) or None if passed and state != "failed" else None
-    return HostRow(cluster, host, state, answer, (dns, tcp, tls), addresses, seconds, checks)
+    return HostRow(cluster, host, state, answer, (dns, tcp, tls, route), addresses, seconds, checks)
 
 
 def _find_problem(checks: Iterable[CheckResult]) -> CheckResult | None:
@@ -208,18 +218,66 @@ def _list_pod_rows(checks: Sequence[CheckResult]) -> list[HostRow]:
         for path in checks
         if path.id == CELL
         for key, words in path.facts.items()
-        if key.startswith(HOST_FACT) and len(words.split()) == len(STAGES)
+        if key.startswith(HOST_FACT) and len(words.split()) == len(STAGES) - 1
     ]
 
 
 def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRow:
     """A pod opens connections and compares certificates. It sends no requests to the nodes of other clusters."""
-    stages = [{"ok": "ok", "-": UNUSED}.get(word, "failed") for word in words]
-    answer = "same certificate as here" if stages[2] else "port is open" if stages[1] else "name resolves"
+    stages = [{"ok": "ok", "-": UNUSED}.get(word, "failed") for word in (*words, "-")]
+    answer = "certificate matches" if stages[2] else "port is open" if stages[1] else "name resolves"
     row = HostRow(path.cluster, host, "ok", answer, tuple(stages), checks=(path,))
     if "failed" not in stages:
         return row
     first = stages.index("failed")
     answer = _SHORT_ANSWERS.get(f"{STAGES[first].lower()}-{words[first]}", words[first])
-    later = ["skipped"] * (len(STAGES) - first - 1)
+    later = [*["skipped"] * (len(words) - first - 1), UNUSED]
     return replace(row, state="failed", answer=answer, stages=(*stages[: first + 1], *later))
+
+
+def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[CheckResult]) -> HostRow:
+    """Add what this machine knows about the name, and what the pod has learned from the node itself."""
+    row = replace(row, addresses=local_row.addresses) if local_row is not None else row
+    if row.state != "ok":
+        return row
+    if local_row is not None and local_row.state == "failed":  # an open port does not prove that the name works
+        return replace(row, state="skipped", answer="only the gateway was tested")
+    problem = _find_problem(check for check in checks if split_target(check.target)[0] == row.host)
+    if problem is None:
+        return row
+    answer = _SHORT_ANSWERS.get(problem.code or "", problem.summary)
+    return replace(row, state=problem.status, answer=answer, checks=(problem, *row.checks))
+
+
+def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = ()) -> list[HostRow]:
+    """One row for more than three names of a cluster with the same problem, and for more than two without one.
+
+    The rows of the clusters in `keep` stay as they are.
+    """
+    groups: dict[object, list[HostRow]] = {}
+    for row in rows:
+        likeness = (row.cluster, row.state, *((row.stages, row.answer) if is_bad(row.state) else ()))
+        groups.setdefault(likeness if row.host and row.cluster not in keep else (row.key,), []).append(row)
+    folded = []
+    for group in groups.values():
+        first = group[0]
+        if len(group) <= (3 if is_bad(first.state) else 2):
+            folded += group
+            continue
+        stages = tuple(find_worst_state(column, UNUSED) for column in zip(*(row.stages for row in group), strict=True))
+        slowest = max((row.seconds for row in group if row.seconds), default=None)
+        answer = "all passed" if first.state == "ok" else first.answer
+        domain = find_domain(first.cluster, group)
+        host = f"*.{domain}" if domain else first.host
+        folded.append(replace(first, host=host, stages=stages, seconds=slowest, answer=answer, size=len(group)))
+    return folded
+
+
+def find_domain(cluster: str, rows: Sequence[HostRow]) -> str:
+    """The labels that all names of a cluster end with; empty if there are fewer than two."""
+    parents = [row.host.split(".")[:0:-1] for row in rows if row.host and not row.host[-1].isdigit()]
+    shared = takewhile(lambda level: len(set(level)) == 1, zip(*parents, strict=False))
+    labels = [level[0] for level in shared][::-1]
+    if cluster in labels[:-1]:  # otherwise the only organization of a cluster would count as a part of its domain
+        labels = labels[labels.index(cluster) :]
+    return ".".join(labels) if len(labels) > 1 else ""

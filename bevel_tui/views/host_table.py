@@ -7,27 +7,27 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from itertools import groupby, takewhile
+from itertools import groupby
 from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.checks import place
-from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, find_worst_state, is_bad
+from bevel_tui.views.checks import cells, place
+from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, find_domain, find_worst_state, is_bad
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style
 from bevel_tui.views.text_width import Canvas, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: cells of the columns; the name and the answer share the rest
-_SIGN, _STAGE, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 3, 5, 8, 18, 48
+_SIGN, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 3, 7, 18, 28
 #: the checks that `explain_path` lists
 _LINKS = {
     "dns-resolves": "DNS",
     "tcp-connect": "TCP",
     "tls-handshake": "TLS",
     "route-object": "Route",
-    "route-backend": "Pods",
+    "route-backend": "Service",
     "protocol": "Answer",
     "ledger-peers": "Peers",
     "ledger-grows": "Blocks",
@@ -48,19 +48,16 @@ def name_origin(origin: str) -> str:
 
 def judge_origin(rows: Iterable[HostRow]) -> str:
     """The state of all names from one origin. An exposure does not count, because the name is reachable."""
-    return find_worst_state(row.state for row in rows if row.host or row.checks[0].category != "exposure")
+    states = {row.state for row in rows if row.host or row.checks[0].category != "exposure"}
+    return find_worst_state(states)
 
 
 def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
     """Whether the names can be reached: a state and a sentence."""
     names = {row.key for rows in rows_by_origin.values() for row in rows if row.host}
-    failing = {
-        origin: {row.key for row in rows if row.host and row.state == "failed"}
-        for origin, rows in rows_by_origin.items()
-    }
-    if failed_names := set().union(*failing.values()):
-        origins = _name_origins([origin for origin, keys in failing.items() if keys])
-        return "failed", f"{len(failed_names)} of {plural(len(names), 'name')} cannot be reached from {origins}"
+    failed_names = {row.key for rows in rows_by_origin.values() for row in rows if row.host and row.state == "failed"}
+    if failed_names:
+        return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'host name')}")
     others = [row for rows in rows_by_origin.values() for row in rows if row.state == "failed"]
     answering = {
         origin: {row.key for row in rows if row.host and row.state in ("ok", "warning")}
@@ -68,15 +65,31 @@ def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> t
     }
     reached = set().union(*answering.values())
     if others:
-        start = f"{plural(len(reached), 'name')} can be reached, but " if reached else ""
+        start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
         return "failed", f"{start}{plural(len(others), 'check')} failed"
     if is_running:
-        return "running", f"Checking: {plural(len(reached), 'name')} reached so far"
+        return "running", f"Checking: {plural(len(reached), 'host name')} reached so far"
     if not reached:
-        return "skipped", "No name can be checked from outside its cluster" if names else "No name was checked"
-    count = f"{len(reached)} of {len(names)} names" if reached != names else f"All {len(names)} names"
+        return (
+            "skipped",
+            "No host name can be checked from outside its cluster" if names else "No host name was checked",
+        )
+    count = f"{len(reached)} of {len(names)} host names" if reached != names else f"All {len(names)} host names"
     origins = _name_origins([origin for origin, keys in answering.items() if keys])
-    return "ok", f"{count if len(names) > 1 else 'The name'} can be reached from {origins}"
+    return "ok", f"{count if len(names) > 1 else 'The host name'} can be reached from {origins}"
+
+
+def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
+    """Who cannot reach what. If all failed names have the same answer, the sentence ends with it."""
+    failed = [
+        (origin, row) for origin, rows in rows_by_origin.items() for row in rows if row.host and row.state == "failed"
+    ]
+    origins, answers = [*dict.fromkeys(origin for origin, _ in failed)], {row.answer for _, row in failed}
+    targets = {row.cluster for _, row in failed}
+    cause = f": {answers.pop()}" if len(answers) == 1 and len(failed[0][1].answer) < 30 else ""
+    if HERE not in origins and len(targets) == 1 and targets.isdisjoint(origins):
+        return f"Pods in {_name_origins(origins)} cannot reach {targets.pop()}{cause} ({count})"
+    return f"{count} cannot be reached from {_name_origins(origins)}{cause}"
 
 
 def _name_origins(origins: Sequence[str]) -> str:
@@ -99,20 +112,19 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}", style(state))
 
 
-def draw_table(rows: Sequence[HostRow], canvas: Canvas, *, folds: bool = False) -> list[TableLine]:
-    """The line of column titles, then each cluster's heading and rows.
-
-    `folds`: many rows of a cluster that are alike share one line.
-    """
-    domains = {cluster: _find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
-    labelled = [(row.host.removesuffix(f".{domains[row.cluster]}"), row) for row in rows]
-    labelled = _fold_alike(labelled) if folds else labelled
-    room = canvas.width - _SIGN - len(STAGES) * _STAGE - _TIME - 2
+def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
+    """The line of column titles, then each cluster's heading and rows."""
+    domains = {cluster: find_domain(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)}
+    labelled = [
+        (f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{domains[row.cluster]}"), row)
+        for row in rows
+    ]
+    stage_titles = " ".join(STAGES) + "  "
+    room = canvas.width - _SIGN - len(stage_titles) - _TIME - 2
     name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
     answer_width = max(1, min(room - name_width, _MOST_ANSWER))
-    stage_titles = "".join(f"{title:<{_STAGE}}" for title in STAGES)
     time_title = "Time" if any(row.seconds for row in rows) else ""
-    titles = f"{'':<{_SIGN}}{'Name':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{time_title:>{_TIME}}"
+    titles = f"{'':<{_SIGN}}{'Host':<{name_width}}  {stage_titles}{'Answer':<{answer_width}}{time_title:>{_TIME}}"
     table = [TableLine(canvas.fit((titles.rstrip(), "dim")))]
     for cluster, group in groupby(labelled, lambda pair: pair[1].cluster):
         addresses = dict.fromkeys(address for row in rows if row.cluster == cluster for address in row.addresses)
@@ -123,48 +135,48 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas, *, folds: bool = False) 
     return table
 
 
-def _find_domain(cluster: str, rows: Sequence[HostRow]) -> str:
-    """The labels that all names of a cluster end with. They appear once, in its heading."""
-    parents = [row.host.split(".")[:0:-1] for row in rows if row.host and not row.host[-1].isdigit()]
-    shared = takewhile(lambda level: len(set(level)) == 1, zip(*parents, strict=False))
-    labels = [level[0] for level in shared][::-1]
-    if cluster in labels[:-1]:  # otherwise the only organization of a cluster would count as a part of its domain
-        labels = labels[labels.index(cluster) :]
-    return ".".join(labels) if len(labels) > 1 else ""
-
-
-def _fold_alike(labelled: Sequence[tuple[str, HostRow]]) -> list[tuple[str, HostRow]]:
-    groups: dict[object, list[tuple[str, HostRow]]] = {}
-    for label, row in labelled:
-        likeness = (row.cluster, row.state, *((row.stages, row.answer) if is_bad(row.state) else ()))
-        groups.setdefault(likeness if row.host else row.key, []).append((label, row))
-    folded = []
-    for group in groups.values():
-        label, first = group[0]
-        if len(group) <= (3 if is_bad(first.state) else 2):
-            folded += group
-            continue
-        rows = [row for _, row in group]
-        stages = tuple(find_worst_state(column, "") for column in zip(*(row.stages for row in rows), strict=True))
-        slowest = max((row.seconds for row in rows if row.seconds), default=None)
-        answer = "all answer" if first.state == "ok" else first.answer
-        folded.append(
-            (f"{label} and {len(rows) - 1} more", replace(first, stages=stages, seconds=slowest, answer=answer))
+def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
+    """Whether each origin (a row) reaches each cluster (a column). Empty if no pod has tested."""
+    paths = cells(checks)
+    clusters = sorted({cluster for row in paths.values() for cluster in row})
+    if not clusters:
+        return []
+    first = max(len(name_origin(origin)) for origin in paths) + 2
+    width = max(3, min(max(map(len, clusters)) + 2, (canvas.width - first) // len(clusters)))
+    lines = [
+        canvas.fit(
+            ("from / to".ljust(first), "dim"), *((canvas.column(name, width - 1) + " ", "dim") for name in clusters)
         )
-    return folded
+    ]
+    for origin in sorted(paths, key=lambda origin: (origin != HERE, origin)):
+        states = [paths[origin].get(cluster, "skipped") for cluster in clusters]
+        signs = [
+            (f"{glyph(state)} {'failed' if state == 'failed' and width > 8 else ''}".ljust(width), style(state))
+            for state in states
+        ]
+        lines.append(
+            canvas.fit((name_origin(origin).ljust(first), style("failed") if "failed" in states else ""), *signs)
+        )
+    return lines
 
 
 def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canvas: Canvas) -> Line:
     emphasis = style(row.state) if row.state != "ok" else ""
     sign = (f" {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
     if not row.host:
-        return canvas.fit(sign, (row.answer, emphasis))
-    cells = [(f" {_sign_stage(state, canvas):<{_STAGE - 1}}", style(state) or "dim") for state in row.stages]
+        return canvas.fit(
+            sign, (row.checks[0].summary if row.checks[0].category != "exposure" else row.answer, emphasis)
+        )
+    stages = [
+        (_sign_stage(state, canvas).center(len(title)) + " ", style(state) or "dim")
+        for title, state in zip(STAGES, row.stages, strict=True)
+    ]
     time = "" if row.seconds is None else _format_time(row.seconds)
     return canvas.fit(
         sign,
         (canvas.column(label, name_width) + "  ", emphasis if is_bad(row.state) else ""),
-        *cells,
+        *stages,
+        " ",
         (canvas.column(row.answer, answer_width) if time else row.answer, emphasis),
         (f"{time:>{_TIME}}" if time else "", "dim"),
     )
@@ -172,8 +184,8 @@ def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canv
 
 def _sign_stage(state: str, canvas: Canvas) -> str:
     if state == PENDING:
-        return glyph("waiting", unicode=canvas.unicode)
-    return glyph("planned" if state == "skipped" else state, unicode=canvas.unicode) if state else "-"
+        return glyph("running", unicode=canvas.unicode)
+    return glyph("planned" if state == "skipped" else state, unicode=canvas.unicode) if state else "n/a"
 
 
 def _format_time(seconds: float) -> str:
@@ -189,9 +201,13 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
             problem if is_bad(check.status) else replace(problem, severity="info"), canvas, evidence=False
         )
     sign = (f"{glyph(row.state, unicode=canvas.unicode)} ", style(row.state))
+    if row.size > 1:
+        return wrap(
+            canvas, sign, (f"{row.size} host names in {row.cluster}: {row.answer}.", "bold"), " Enter lists them."
+        )
     if origin != HERE:
         done = ["resolves this name", "connects to the gateway", "gets the same certificate as this machine"]
-        steps = [words for words, state in zip(done, row.stages, strict=True) if state == "ok"]
+        steps = [words for words, state in zip(done, row.stages, strict=False) if state == "ok"]
         return [*wrap(canvas, sign, (row.host, "bold")), *wrap(canvas, f"  A pod in {origin} {join_words(steps)}.")]
     answers = [check for check in row.checks if check.id == "protocol"]
     told = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
@@ -205,13 +221,14 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
 def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """The selected row at length: its problem with the evidence, then each link on the way to the name."""
     problem = row.problem
-    if problem is None and (origin != HERE or not row.host):
+    if problem is None and (origin != HERE or not row.host or row.size > 1):
         return explain_row(row, origin, canvas)
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
     if problem is not None:
-        lines += [*draw_problem(replace(from_check(problem), places=()), canvas), ()]
-    for check_id, label in _LINKS.items() if origin == HERE and row.host else ():
-        for check in (check for check in row.checks if check.id == check_id and check is not problem):
+        evidence = problem.evidence[:2] if origin == HERE else ()  # that of a pod repeats the rows
+        lines += [*draw_problem(replace(from_check(problem), places=(), evidence=evidence), canvas), ()]
+    for check_id, label in _LINKS.items() if origin == HERE and row.host and row.size == 1 else ():
+        for check in (check for check in row.checks if check.id == check_id):
             sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
             summary = "not checked" if check.status == "skipped" else check.summary
             if check_id == "dns-resolves" and check.status == "ok" and row.addresses:

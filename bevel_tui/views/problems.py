@@ -12,8 +12,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import Line, Span, few, glyph, style
-from bevel_tui.views.text_width import Canvas, command, wrap
+from bevel_tui.views.state_labels import Line, Span, few, glyph, style, word
+from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult
@@ -73,6 +73,7 @@ def from_check(check: CheckResult) -> Problem:
         places=() if check.target in check.summary or check.category == "clusters" else (check.target,),
         evidence=check.evidence,
         command=check.command or "",
+        effect="reads" if re.search(r"^kubectl .*\b(get|describe|logs) ", check.command or "") else "",
     )
 
 
@@ -93,35 +94,54 @@ def merge_equal(problems: Iterable[Problem]) -> list[Problem]:
 
 
 def list_paragraphs(
-    problem: Problem, *, unicode: bool = True, evidence: bool = True, heading: Span | None = None
+    problem: Problem, *, unicode: bool = True, evidence: bool = True, heading: Span | None = None, indent: int = 2
 ) -> list[Paragraph]:
     """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
+    margin, hang = " " * indent, indent + 8
     if heading is None:
         sign = (f"{glyph(problem.severity, unicode=unicode)} ", style(problem.severity))
         code = (f"  [{problem.code}]" if problem.code else "", "dim")
-        paragraphs = [Paragraph((sign, (problem.cause, "bold"), code), 2)]
+        paragraphs = [Paragraph((sign, (problem.cause, "bold"), code), indent)]
     else:
-        paragraphs = [Paragraph((heading, (problem.cause, "")), 2)]
-    paragraphs += [Paragraph((("  - ", "dim"), (detail, "")), 4) for detail in problem.details]
+        paragraphs = [Paragraph((heading, (problem.cause, "")), indent)]
+    paragraphs += [Paragraph(((f"{margin}- ", "dim"), (detail, "")), indent + 2) for detail in problem.details]
     if problem.places:
-        paragraphs.append(Paragraph((("  where:  ", "dim"), (few(problem.places, _NAMED_PLACES), "")), 10))
-    label = f"  remedy{_EFFECTS.get(problem.effect, '')}: "
+        paragraphs.append(Paragraph(((f"{margin}where:  ", "dim"), (few(problem.places, _NAMED_PLACES), "")), hang))
+    label = f"{margin}remedy{_EFFECTS.get(problem.effect, '')}: "
     for line in problem.remedy.splitlines():
-        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), 10))
-        label = " " * 10
+        paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
+        label = " " * hang
     if problem.command and problem.command not in problem.remedy:
-        paragraphs.append(Paragraph((("    $ ", "dim"), (problem.command, "cyan")), 6, is_command=True))
+        # a command that only reads must not look like the repair
+        prompt = f"{margin}inspect: " if problem.effect == "reads" else f"{margin}  $ "
+        paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))
     if evidence:
-        paragraphs += [Paragraph(((f"  | {fact}", "dim"),), 4) for fact in problem.evidence]
+        paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in problem.evidence]
     return paragraphs
 
 
 def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> list[Line]:
     """The lines of a problem for a screen. They are wrapped and never cut, because a remedy must stay complete."""
+    return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
+
+
+def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, keys: Line = ()) -> list[Line]:
+    """A problem in a frame, with the title of its code above and the `keys` that help below."""
+    from bevel_tui.diagnosis.catalogue import BY_CODE
+
+    title = BY_CODE[problem.code].title if problem.code in BY_CODE else word(problem.severity).capitalize()
+    paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, heading=("", ""), indent=0)
+    lines = _wrap_paragraphs(paragraphs, problem, Canvas(canvas.width - 4))
+    heading = (f"{glyph(problem.severity, unicode=canvas.unicode)} {title}", style(problem.severity))
+    return draw_frame(lines, canvas, [heading], edge=style(problem.severity), note=problem.code, foot=keys)
+
+
+def _wrap_paragraphs(paragraphs: Iterable[Paragraph], problem: Problem, canvas: Canvas) -> list[Line]:
     lines: list[Line] = []
-    for paragraph in list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence):
+    for paragraph in paragraphs:
         if paragraph.is_command:
-            lines += command(canvas, problem.command, indent=4)
+            first, *rest = command(canvas, problem.command, indent=paragraph.hang)
+            lines += [(paragraph.spans[0], *first[1:]), *rest]
         else:
             lines += wrap(canvas, *paragraph.spans, hang=paragraph.hang)
     return lines

@@ -2,40 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import PLANNED, ClusterBox, Drawing, Node, OrganizationBox, Phase, find_worst, name_role
+from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.run_parts import BAD, DONE, ClusterView, StepView
 from bevel_tui.views.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, Topic, assign_topics, order_titles
 from bevel_tui.views.state import RunView
 
 
-def describe_run(view: RunView, *, with_topics: bool = True) -> Drawing:
-    """The network of a run, as far as the run has come."""
+def describe_run(view: RunView, *, with_topics: bool = True, failed_steps: Collection[str] = ()) -> Drawing:
+    """The network of a run, as far as the run has come. The nodes of `failed_steps` are drawn as failed."""
     topics = assign_topics(view)
     titles = order_titles(view, topics) if with_topics else ()
-    clusters = [_describe_cluster(view, cluster, topics, titles) for cluster in view.clusters.values() if cluster.name]
-    return Drawing(tuple(clusters), find_links(view.checks), topics=titles)
+    clusters = [
+        _describe_cluster(view, cluster, topics, titles, failed_steps)
+        for cluster in view.clusters.values()
+        if cluster.name
+    ]
+    return Drawing(tuple(clusters), find_links(view.checks), topics=titles, fills_width=with_topics)
 
 
 def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawing:
-    """The network of a run with the results of `checks`. Nodes appear only in clusters without a failed check."""
-    failed = {check.cluster for check in checks if check.status == "failed" and check.id != "ledger-works"}
-    clusters = []
-    for box in describe_run(view, with_topics=False).clusters:
-        if box.name in failed:
-            organizations = tuple(OrganizationBox(organization.name) for organization in box.organizations)
-            clusters.append(replace(box, state="failed", organizations=organizations))
-        else:
-            clusters.append(box)
-    return Drawing(tuple(clusters), find_links(checks))
+    """The network of a run with the results of `checks`. A node has failed if one of its host names has."""
+    failed_hosts = {row.host for row in list_rows_by_origin(checks).get(HERE, ()) if row.state == "failed"}
+    # the id of an endpoint begins with that of its release
+    failed_steps = {each.id.rpartition("/")[0] for each in view.endpoints if split_target(each.url)[0] in failed_hosts}
+    drawing = describe_run(view, with_topics=False, failed_steps=failed_steps)
+    return replace(drawing, links=find_links(checks), fills_width=True)
 
 
 def _describe_cluster(
-    view: RunView, cluster: ClusterView, topics: Mapping[str, Topic], titles: Sequence[str]
+    view: RunView,
+    cluster: ClusterView,
+    topics: Mapping[str, Topic],
+    titles: Sequence[str],
+    failed_steps: Collection[str],
 ) -> ClusterBox:
     phases = []
     for title in titles:
@@ -49,9 +54,13 @@ def _describe_cluster(
     for organization in cluster.organizations.values():
         if organization.name is not None:
             steps = list(organization.steps.values())
-            nodes = tuple(Node(name_role(s.label, organization.name), _judge_node(view, s)) for s in steps if s.is_node)
+            nodes = tuple(
+                Node(name_role(s.label, organization.name), "failed" if s.id in failed_steps else _judge_node(view, s))
+                for s in steps
+                if s.is_node
+            )
             organizations.append(OrganizationBox(organization.name, nodes, _sum_states(view, steps)))
-    states = [phase.state for phase in phases] or [_sum_states(view, list(cluster.steps))]
+    states = [phase.state for phase in phases] or [node.state for box in organizations for node in box.nodes]
     return ClusterBox(
         cluster.name,
         tuple(organizations),
@@ -72,15 +81,15 @@ def _describe_topic(view: RunView, cluster: ClusterView, title: str, steps: Sequ
     if title == GATEWAY:
         is_waiting = any(step.kind == "address" and step.state == "running" for step in steps)
         note = "waits for an address" if is_waiting else "installing" if state == "running" else ""
-        return Phase(title, state, " ".join(cluster.addresses) or note)
+        return Phase(title, state, note or " ".join(cluster.addresses))
     if title == DNS:
         if state == "running" and any(domain.waiting and domain.ready is None for domain in cluster.domains.values()):
-            return Phase(title, "waiting", "waits for records")
+            return Phase(title, "warning", "needs records")
         return Phase(title, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
     if title == CLUSTER:
         return Phase(title, state, {"running": "starting", "ok": "runs on this machine"}.get(state, ""))
     if nodes:
-        return Phase(title, state, f"{done} of {len(steps)}", nodes, f"{done}/{len(steps)}")
+        return Phase(title, state, f"{done}/{len(steps)}", nodes, f"{done}/{len(steps)}")
     note = {"ok": "ready", "running": "in progress", "warning": "in progress", "failed": "failed"}.get(state, "")
     return Phase(title, state, note)
 

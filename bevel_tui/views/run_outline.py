@@ -10,13 +10,13 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.views.run_parts import BAD, DONE, ClusterView, OrganizationView, ResourceView, StepView
-from bevel_tui.views.run_progress import count_steps
+from bevel_tui.views.run_parts import BAD, ClusterView, OrganizationView, ResourceView, StepView
+from bevel_tui.views.run_progress import count_steps, name_state
 from bevel_tui.views.run_topics import assign_topics, name_place, name_step
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import OF_OBJECTS, Line, Span, glyph, style, word
+from bevel_tui.views.state_labels import Line, Span, glyph, style, word
 from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, draw_frame
 from bevel_tui.views.time_formats import clock
 
 Kind = Literal["cluster", "organization", "step", "resource"]
@@ -86,7 +86,7 @@ def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str])
                 )
                 yield Row(key, "step", depth, is_open if below else None, cluster, organization, step)
                 if is_open:
-                    for resource in step.resources.values():
+                    for _, resource in sorted(step.resources.items(), key=lambda item: str(item[0])):
                         name = f"r/{step.id}/{resource.kind}/{resource.namespace}/{resource.name}"
                         yield Row(name, "resource", depth + 1, None, cluster, organization, step, resource)
 
@@ -114,7 +114,8 @@ def draw(row: Row, now: float, canvas: Canvas) -> Line:
     mark = " " if row.open is None else ("▾" if row.open else "▸") if canvas.unicode else ("-" if row.open else "+")
     lead: list[Span | str] = [" " * (2 * row.depth), (f"{mark} ", "dim")]
     if row.resource is not None:
-        return _resource_line(row.resource, lead, canvas)
+        has_failed = row.step is not None and row.step.state in BAD
+        return _resource_line(row.resource, has_failed, 2 * row.depth + 2, lead, canvas)
     if row.kind == "step" and row.step is not None:
         return _step_line(row.step, 2 * row.depth + 2, lead, now, canvas)
     steps = list(row.cluster.steps if row.organization is None else row.organization.steps.values())
@@ -126,43 +127,44 @@ def draw(row: Row, now: float, canvas: Canvas) -> Line:
 
 
 def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """A table of the steps that run or have failed, then of the latest finished ones. It has at most the canvas's height."""
+    """A frame with the steps that run or have failed, and then with those that come next. Empty if nothing fits."""
     topics = assign_topics(view)
-    steps = [step for step in view.steps.values() if step.started is not None and step.state != "unchanged"]
-    steps = [step for step in steps if step.state != "ok" or (topics[step.id].is_counted and step.kind != "namespace")]
     # checks begin early and wait for the nodes, which is no news
-    steps = [step for step in steps if step.kind != "check" or step.ended or view.clusters[step.cluster].checks]
-    steps.sort(key=lambda step: (step.state not in BAD, step.ended, -(step.finished or 0.0), step.cluster))
-    steps = steps[: max(0, canvas.height - 1)]
+    steps = [step for step in view.steps.values() if step.kind != "check" or view.clusters[step.cluster].checks]
+    current = [step for step in steps if step.state == "running" or step.state in BAD]
+    current.sort(key=lambda step: (step.state not in BAD, step.cluster))
+    coming = [step for step in steps if step.state in ("planned", "skipped") and step.kind != "namespace"]
+    coming = [step for step in coming if topics[step.id].is_counted]
+    steps = [*current, *coming][: max(0, canvas.height - 3)]
     if not steps:
         return []
-    part_width = max(10, *(len(topics[step.id].title) for step in steps)) + 2 if canvas.width >= 100 else 0
-    name_width = max(20, min(canvas.width * 3 // 8, max(len(name_place(step)) for step in steps)))
-    lines = [
-        canvas.fit((f"  {'Part'.ljust(part_width)[:part_width]}{'Step':<{name_width}}  {'Time':>5}  State", "dim"))
-    ]
+    inner = Canvas(canvas.width - 4, unicode=canvas.unicode)
+    names = {step.id: name_place(step).removesuffix(f" in {step.cluster}") for step in steps}
+    cluster_width = min(16, max(7, *(len(step.cluster) for step in steps)))
+    name_width = max(12, min(canvas.width * 3 // 8, max(map(len, names.values()))))
+    lines = [inner.fit((f"  {'Cluster':<{cluster_width}}  {'Step':<{name_width}}  {'Time':>5}  Waiting for", "dim"))]
     for step in steps:
-        state = "warning" if step.state == "running" and step.findings else step.state
-        emphasis = "dim" if step.state in DONE else ""
+        state = "warning" if step.state == "running" and step.findings else step.state.replace("skipped", "planned")
         # the cause of a problem appears once, above this table
-        detail = {"warning": "has a problem", "ok": "done"}.get(state, word(state))
+        detail = {"running": _describe_wait(step), "warning": "has a problem"}.get(state, name_state(step))
+        place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(names[step.id], name_width)}"
         lines.append(
-            canvas.fit(
+            inner.fit(
                 (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-                (topics[step.id].title.ljust(part_width)[:part_width], emphasis),
-                (canvas.column(name_place(step), name_width), emphasis),
-                (f"  {clock(step.elapsed(now)):>5}  ", "dim"),
-                (_describe_wait(step) or detail, "") if state == "running" else (detail, emphasis or style(state)),
+                (place, "dim" if state == "planned" else ""),
+                (f"  {'' if state == 'planned' else clock(step.elapsed(now)):>5}  ", "dim"),
+                (detail, "" if state == "running" else style(state)),
             )
         )
-    return lines
+    hidden = len(current) + len(coming) - len(steps)
+    return draw_frame(lines, canvas, [("Now and next", "bold")], note=f"{hidden} more" if hidden > 0 else "")
 
 
 def _describe_wait(step: StepView) -> str:
     if step.kind == "check" or not step.waiting_for:
         return ""
     first, *others = step.waiting_for
-    return f"waiting for {first.removesuffix(': running')}" + (f", and {len(others)} more" if others else "")
+    return first.removesuffix(": running") + (f" +{len(others)}" if others else "")
 
 
 def _state_of(steps: list[StepView]) -> str:
@@ -179,12 +181,12 @@ def _state_of(steps: list[StepView]) -> str:
 def _step_line(step: StepView, indent: int, lead: list[Span | str], now: float, canvas: Canvas) -> Line:
     troubled = step.state == "running" and bool(step.findings)
     state = "warning" if troubled else step.state
-    name = max(10, min(max(36, canvas.width // 2) - indent, canvas.width - indent - 28))
+    name = _measure_name(indent, canvas)
     spans: list[Span | str] = [
         *lead,
         (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-        f"{canvas.column(name_step(step), name)} ",
-        (f"{word(state):<9}", style(state)),
+        f"{canvas.column(name_step(step), name)}  ",
+        (f"{word(state) if troubled else name_state(step):<9}", style(state)),
     ]
     if step.state in ("planned", "skipped"):
         return canvas.fit(*spans)
@@ -199,17 +201,23 @@ def _step_detail(step: StepView) -> Span:
         return (step.reason or "", "dim")
     if step.findings:
         return ("has a problem", style("warning"))
-    return (_describe_wait(step), "")
+    return (f"waiting for {wait}" if (wait := _describe_wait(step)) else "", "")
 
 
-def _resource_line(resource: ResourceView, lead: list[Span | str], canvas: Canvas) -> Line:
-    state = OF_OBJECTS.get(resource.state, "planned")
-    message_text = f"  {resource.message}" if resource.message else ""
+def _measure_name(indent: int, canvas: Canvas) -> int:
+    """The cells for a name, so that the states of all rows stand in one column."""
+    return max(10, min(max(36, canvas.width * 3 // 5) - indent, canvas.width - indent - 28))
+
+
+def _resource_line(
+    resource: ResourceView, has_failed: bool, indent: int, lead: list[Span | str], canvas: Canvas
+) -> Line:
+    """An object of a step. After the step `has_failed`, an object that is not ready no longer counts as progressing."""
+    state, label = resource.judge(has_failed=has_failed)
     return canvas.fit(
         *lead,
         (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
-        (f"{resource.kind} ", "dim"),
-        f"{resource.name} ",
-        (resource.state, style(state)),
-        (message_text, "dim"),
+        (f"{canvas.column(f'{resource.kind} {resource.name}', _measure_name(indent, canvas))}  ", "dim"),
+        (f"{label:<9}", style(state)),
+        ("" if has_failed else f" {resource.message}", "dim"),
     )

@@ -5,7 +5,6 @@ Texts are wrapped and never cut, because remedies must stay complete.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from datetime import tzinfo
 
@@ -13,20 +12,17 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsWaiting
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.host_table import draw_table, list_check_problems, state_answer
-from bevel_tui.views.problems import draw_problem, from_finding
-from bevel_tui.views.run_parts import ClusterView, StepView, refused
+from bevel_tui.views.host_rows import list_rows_by_origin
+from bevel_tui.views.host_table import list_check_problems, state_answer
+from bevel_tui.views.problems import draw_problem, draw_problem_frame, from_finding
+from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
 from bevel_tui.views.run_problems import draw_records, list_run_problems, list_step_problems
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import OF_OBJECTS, Line, Span, clean, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.state_labels import Line, clean, glyph, plural, style, word
+from bevel_tui.views.text_width import Canvas, draw_frame
 from bevel_tui.views.text_width import command as command  # noqa: PLC0414
 from bevel_tui.views.text_width import wrap as wrap  # noqa: PLC0414
 from bevel_tui.views.time_formats import clock, duration, time_of_day
-
-#: cells of the labels in the result of a run
-LABEL = 11
 
 
 def without_records(view: RunView) -> list[DnsWaiting]:
@@ -34,54 +30,67 @@ def without_records(view: RunView) -> list[DnsWaiting]:
     return view.list_missing_domains()
 
 
-def draw_needs(view: RunView, canvas: Canvas) -> list[Line]:
-    """Problems and DNS records to create, with empty lines between them. Empty if the user has nothing to do."""
+def draw_needs(view: RunView, canvas: Canvas, *, keys: Line = (), dns_keys: Line = ()) -> list[Line]:
+    """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do.
+
+    `keys` and `dns_keys` stand in the lower edge of these frames.
+    """
     problems = list_run_problems(view)
     if view.finished is not None:
         problems += list_check_problems(view.checks)[:3]
-    blocks = [draw_problem(problem, canvas, evidence=len(problems) == 1 and canvas.height > 14) for problem in problems]
+    evidence = len(problems) == 1 and canvas.height > 14
+    lines = [line for each in problems for line in draw_problem_frame(each, canvas, evidence=evidence, keys=keys)]
     domains = view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
-    blocks += [draw_records(domains, canvas, simulated=view.simulated)] if domains else []
-    return [line for block in blocks for line in ((), *block)][1:]
+    return [*lines, *draw_records(view, domains, canvas, keys=dns_keys)]
 
 
-def draw_result(view: RunView, canvas: Canvas) -> list[Line]:
-    """What a run that has ended leaves behind, as labelled lines."""
+def draw_result(view: RunView, canvas: Canvas, *, example: str = "", keys: Line = ()) -> list[Line]:
+    """What a run that has ended leaves behind: what was verified, and how to connect. `example` is a call to paste."""
     finished = view.finished
     if finished is None:
         return []
     lines: list[Line] = []
-    if (line := ledger(view.checks)) is not None:
-        lines += draw_fact(canvas, "Ledger", line.summary, choose_ledger_state(line))
-    if view.checks:
-        state, sentence = state_answer(list_rows_by_origin(view.checks))
-        lines += draw_fact(canvas, "Names", sentence[:1].lower() + sentence[1:], state)
     if view.rolling_back:
         lines += wrap(canvas, "bevel-tui removed everything that this run had created, and changed nothing else.")
     elif finished.outcome == "interrupted" and not refused(finished):
         lines += wrap(canvas, "Everything in the clusters is kept. The next run continues where this one stopped.")
     if view.command == "destroy":
         lines += [line for notice in view.notices if notice.step is None for line in wrap(canvas, notice.text)]
-    if view.simulated and finished.exit_code == 0:
-        lines += draw_fact(canvas, "Sandbox", "the clusters are simulated; no containers were started")
+    inner = Canvas(canvas.width - 4, canvas.height)
+    addresses = _list_addresses(view, inner, example) if finished.exit_code == 0 else []
+    if verified := _list_verified(view, inner):
+        note = "simulated: no containers were started" if view.simulated else ""
+        lines += draw_frame(verified, canvas, [("Verified", "bold")], note=note, foot=() if addresses else keys)
+    if addresses:
+        lines += draw_frame(addresses, canvas, [("Connect", "bold")], foot=keys)
+    return lines if verified or addresses or not keys else [*lines, keys]
+
+
+def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
+    if not view.checks:
+        return []
+    state, sentence = state_answer(list_rows_by_origin(view.checks))
+    lines = wrap(canvas, (f"{glyph(state)} ", style(state)), sentence)
+    if (line := ledger(view.checks)) is not None:
+        state = choose_ledger_state(line)
+        answer, *facts = line.summary.split("; ") if canvas.height > 14 else (line.summary,)
+        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger: {answer}")
+        lines += [each for fact in facts for each in wrap(canvas, (f"    {fact}", "dim"), hang=4)]
     return lines
 
 
-def draw_names(view: RunView, canvas: Canvas) -> list[Line]:
-    """After a successful run: the reachability table from this machine, if it fits the canvas."""
-    if view.finished is None or view.finished.exit_code != 0:
-        return []
-    rows = [row for row in list_rows_by_origin(view.checks).get(HERE, ()) if row.host]
-    for folds in (False, True) if rows else ():
-        if len(table := draw_table(rows, canvas, folds=folds)) < canvas.height:
-            return [(), *(entry.line for entry in table)]
-    return []
-
-
-def draw_fact(canvas: Canvas, label: str, text: str, state: str = "") -> list[Line]:
-    """A text beside its label, after the sign of its state."""
-    sign: Span = (f"{glyph(state, unicode=canvas.unicode)} " if state else "", style(state))
-    return wrap(canvas, (label.ljust(LABEL), "bold"), sign, text, hang=LABEL + len(sign[0]))
+def _list_addresses(view: RunView, canvas: Canvas, example: str) -> list[Line]:
+    """One address of each organization. A large terminal also has the call."""
+    endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
+    is_tall = canvas.height > 14
+    shown = endpoints[: 8 if is_tall else 3]
+    width = max((len(endpoint.organization) for endpoint in shown), default=0) + 2
+    lines = [
+        line for each in shown for line in wrap(canvas, (each.organization.ljust(width), "dim"), each.url, hang=width)
+    ]
+    if len(endpoints) > len(shown):
+        lines.append(((f"and {len(endpoints) - len(shown)} more", "dim"),))
+    return [*lines, (), *command(canvas, example, indent=0)] if lines and example and is_tall else lines
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, name: str = "Ledger") -> list[Line]:
@@ -113,8 +122,8 @@ def about(
         (f"{glyph(step.state, unicode=canvas.unicode)} {word(step.state)}", style(step.state)),
         f"{canvas.dot}{_time_text(step, now)}",
     )
-    step_facts = [step.kind, step.chart and f"chart {step.chart}", step.namespace and f"namespace {step.namespace}"]
-    lines += wrap(canvas, (canvas.dot.join(filter(None, step_facts)), "dim"))
+    for label, value in (("chart", step.chart), ("namespace", step.namespace)):
+        lines += wrap(canvas, (f"{label:<11}", "dim"), value, hang=11) if value else []
     if step.state == "planned" and step.needs:
         open_ = [view.steps[n].label for n in step.needs if n in view.steps and not view.steps[n].ended]
         if open_:
@@ -127,19 +136,23 @@ def about(
     for each in step_problems:
         if problems:
             lines += [(), *draw_problem(replace(each, places=()), canvas)]
-        else:
-            lines += [line for fact in each.evidence for line in wrap(canvas, (f"| {fact}", "dim"))]
+        elif each.evidence:
+            lines += [
+                (),
+                (("Evidence", "bold"),),
+                *(line for fact in each.evidence for line in wrap(canvas, (fact, "dim"))),
+            ]
     if step.resources:
         lines.append(())
     for resource in step.resources.values():
-        state = OF_OBJECTS.get(resource.state, "planned")
-        message_span = (f"  {resource.message}", "dim")
+        state, label = resource.judge(has_failed=step.state in BAD)
+        message_span = (f"  {resource.message}" if step.state not in BAD else "", "dim")
         lines += wrap(
             canvas,
             (f"{glyph(state, unicode=canvas.unicode)} ", style(state)),
             (f"{resource.kind} ", "dim"),
             f"{resource.name} ",
-            (resource.state, style(state)),
+            (label, style(state)),
             message_span,
         )
     latest = [] if step_problems else history(step, canvas, zone)  # its last entries repeat the cause
@@ -197,19 +210,4 @@ def logs(step: StepView, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
             lines += wrap(canvas, (f"{source}", "bold"))
         kind = style("warning") if line.about == "problem" else ""
         lines += wrap(canvas, (f"{time_of_day(line.time, zone)} ", "dim"), (line.text, kind), hang=9)
-    return lines
-
-
-def list_keys(canvas: Canvas, title: str, keys: Sequence[tuple[str, str]]) -> list[Line]:
-    """Keys and what each one does, beside a label. A line never ends within an entry."""
-    lines: list[Line] = [((title.ljust(LABEL), "bold"),)]
-    used = LABEL
-    for key, words in keys:
-        width = len(f"{key} {words}")
-        if used + width > canvas.width:
-            lines.append(((" " * LABEL, ""),))
-            used = LABEL
-        gap = " " * min(3, max(0, canvas.width - used - width))
-        lines[-1] += ((key, "cyan"), (f" {words}{gap}", ""))
-        used += width + 3
     return lines

@@ -20,7 +20,7 @@ from bevel_tui.records.events import (
     StepWaiting,
 )
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.state_labels import word
+from bevel_tui.views.state_labels import OF_OBJECTS, word
 
 StepState = Literal["planned", "running", "ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
 
@@ -52,6 +52,12 @@ class ResourceView:
     state: str
     message: str = ""
     since: float = 0.0
+
+    def judge(self, *, has_failed: bool) -> tuple[str, str]:
+        """The state for its sign, and its word. `has_failed`: its step has given up waiting for it."""
+        if has_failed and self.state in ("pending", "progressing"):
+            return "failed", "not ready"
+        return OF_OBJECTS.get(self.state, "planned"), self.state.replace("progressing", "starting")
 
 
 @dataclass(slots=True)

@@ -11,7 +11,11 @@ from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.run_topics import name_place
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, glyph, plural, style
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, draw_frame, wrap
+from bevel_tui.views.time_formats import duration
+
+#: who creates the records of a DNS mode, if the user does not
+_CREATORS = {"external-dns": "external-dns creates", "rfc2136": "bevel-tui sends", "sandbox": "The sandbox creates"}
 
 
 def list_step_problems(step: StepView) -> list[Problem]:
@@ -45,25 +49,27 @@ def list_run_problems(view: RunView) -> list[Problem]:
     return sorted(merge_equal(problems), key=lambda problem: problem.severity != "error")
 
 
-def draw_records(domains: Sequence[DnsWaiting], canvas: Canvas, *, simulated: Sequence[str] = ()) -> list[Line]:
-    """The records that a run waits for, as one table for each party that creates them, and the answers so far."""
+def draw_records(view: RunView, domains: Sequence[DnsWaiting], canvas: Canvas, *, keys: Line = ()) -> list[Line]:
+    """The records that a run waits for, in one frame for each party that creates them, and the answers so far."""
     by_actor: dict[str, list[DnsWaiting]] = {}
     for event in domains:
-        by_actor.setdefault(
-            "sandbox" if event.mode == "manual" and event.cluster in simulated else event.mode, []
-        ).append(event)
-    lines: list[Line] = []
+        is_rehearsed = event.mode == "manual" and event.cluster in view.simulated
+        by_actor.setdefault("sandbox" if is_rehearsed else event.mode, []).append(event)
+    inner, frames = Canvas(canvas.width - 4), []
     for actor, events in by_actor.items():
         records = [record for event in events for record in event.records]
-        subject = "this DNS record" if len(records) == 1 else f"these {plural(len(records), 'DNS record')}"
-        verb = {"external-dns": "external-dns creates", "rfc2136": "bevel-tui sends", "sandbox": "The sandbox creates"}
-        sign = (f"{glyph('waiting', unicode=canvas.unicode)} ", style("waiting"))
-        lines += wrap(canvas, sign, (f"{verb.get(actor, 'Create')} {subject}.", "bold"), " The run then continues.")
         width = max((len(record.name) for record in records), default=0) + 1
+        lines: list[Line] = []
         for record in records:
             name, rest = (record.name + ".").ljust(width), f"  {record.ttl}  IN {record.type}  "
-            lines += wrap(canvas, "    ", (name, "cyan"), (rest, "dim"), (record.value, "cyan"), hang=6)
-        answers = dict.fromkeys(pair for event in events for pair in event.servers.items())
-        for server, answer in answers:
-            lines += wrap(canvas, (f"  Name server {server} answers: {answer}", "dim"), hang=4)
-    return lines
+            lines += wrap(inner, (name, "bold"), (rest, "dim"), (record.value, "bold"), hang=4)
+        for server, answer in dict.fromkeys(pair for event in events for pair in event.servers.items()):
+            lines += wrap(inner, (f"Name server {server} answers: {answer}", "dim"))
+        if view.finished is None:
+            lines += wrap(inner, "The deployment resumes by itself when the records exist.")
+        state = "running" if actor in _CREATORS else "warning"
+        title = f"{glyph(state, unicode=canvas.unicode)} {_CREATORS.get(actor, 'Create')} {plural(len(records), 'DNS record')}"
+        budget = min((s.budget for e in events if (s := view.steps.get(e.step)) and s.budget), default=0)
+        note = f"time limit: {duration(budget)}" if budget and view.finished is None else ""
+        frames += draw_frame(lines, canvas, [(title, style(state))], edge=style(state), note=note, foot=keys)
+    return frames

@@ -11,7 +11,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, SETUP, assign_topics, order_titles
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style
+from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style, word
 from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.views.time_formats import clock, duration
 
@@ -34,7 +34,10 @@ def state_run(view: RunView) -> tuple[str, str]:
     if view.paused:
         return "waiting", f"{noun} paused: no new step starts"
     if view.list_awaited_domains():
-        return "waiting", f"{noun} is waiting for DNS records"
+        domains = view.list_awaited_domains()
+        if any(event.mode == "manual" and event.cluster not in view.simulated for event in domains):
+            return "warning", "Action needed: the deployment is waiting for DNS records"
+        return "running", f"{noun} is waiting for DNS records"
     return "running", _describe_work(view)
 
 
@@ -83,18 +86,23 @@ def state_result(view: RunView, finished: RunFinished) -> tuple[str, str]:
     return state, f"{subject} {result}: {reasons[finished.outcome]} after {took}."
 
 
+def name_state(step: StepView) -> str:
+    """The one word that screens use for the state of a step."""
+    return {"ok": "done", "planned": "queued", "skipped": "blocked"}.get(step.state, word(step.state))
+
+
 def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[Span]:
-    """``27 done, 3 failed, 12 waiting``. Each step counts once."""
-    rest = "not finished" if has_ended else "waiting"
-    counts = dict.fromkeys(("done", "running", "failed", rest), 0)
+    """``27 done, 3 failed, 12 blocked``. Each step counts once."""
+    counts = dict.fromkeys(("done", "running", "failed", "blocked", "queued", "not finished"), 0)
     for step in steps:
-        unfinished = "running" if step.state == "running" else rest
-        counts["done" if step.state in DONE else "failed" if step.state in BAD else unfinished] += 1
-    styles = {"running": style("running"), "failed": style("failed"), rest: "dim"}
+        unfinished = "not finished" if has_ended else name_state(step)
+        name = "done" if step.state in DONE else "failed" if step.state in BAD else unfinished
+        counts[name if name in counts else "not finished"] += 1
+    styles = {"done": "", "running": style("running"), "failed": style("failed")}
     spans: list[Span] = []
     for name, count in counts.items():
         if count:
-            spans += [*([(", ", "dim")] if spans else []), (f"{count} {name}", styles.get(name, ""))]
+            spans += [*([(", ", "dim")] if spans else []), (f"{count} {name}", styles.get(name, "dim"))]
     return spans
 
 
@@ -102,15 +110,19 @@ def draw_progress(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     """The sentence about the run. Below it are a bar, the counts and the time, unless the run has succeeded."""
     state, sentence = state_run(view)
     sign = (f"{glyph(state, unicode=canvas.unicode)} ", style(state))
-    lines = wrap(canvas, sign, (sentence, style(state) if state == "failed" else "bold"))
+    lines = wrap(canvas, sign, (sentence, style(state) if state in ("failed", "warning") else "bold"))
     if view.finished is not None and (view.finished.exit_code == 0 or not view.steps):
         return lines
     seconds_left = view.estimate_time_left(now)
-    time = clock(view.elapsed(now)) + (f", about {clock(seconds_left)} left" if seconds_left else "")
-    counts = count_steps(view.steps.values(), has_ended=view.finished is not None)
-    counts = [("steps: ", "dim"), *counts] if counts and canvas.width >= 100 else counts
+    time = f"{clock(view.elapsed(now))} elapsed" + (f", about {clock(seconds_left)} left" if seconds_left else "")
+    if view.started is None:  # the plan is not known yet, so a bar would say nothing
+        note = "  Then the gateways, the nodes and the checks follow." if view.steps else ""
+        return [*lines, canvas.fit((note.ljust(canvas.width - len(time)) + time, "dim"))]
+    done = sum(step.state in DONE for step in view.steps.values())
+    busy = count_steps(step for step in view.steps.values() if step.state == "running" or step.state in BAD)
+    counts = [(f"{done} of {plural(len(view.steps), 'step')} done", ""), *([(", ", "dim"), *busy] if busy else [])]
     # the bar has a steady width, and gives way to the longest counts and times
-    cells = max(0, min(40, canvas.width - 62))
+    cells = max(0, min(40, canvas.width - 68))
     left = ["  ", *_draw_bar(view, cells, canvas), " " if cells else "", *counts]
     used = sum(cell_len(span if isinstance(span, str) else span[0]) for span in left)
     return [*lines, canvas.fit(*left, " " * max(2, canvas.width - used - len(time)), (time, "dim"))]

@@ -75,7 +75,7 @@ def name_step(step: StepView) -> str:
         target = way.rpartition("->")[2].partition("/")[0]
         return f"copy {material} to {target}" if "->" in way else f"copy {step.id.removeprefix('handoff/')}"
     if step.kind == "check":
-        return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from here"
+        return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
     if step.kind == "keys":
         return step.id.rpartition("/")[2]
     return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, step.label)
@@ -84,7 +84,7 @@ def name_step(step: StepView) -> str:
 def name_place(step: StepView) -> str:
     """A step with its owner, such as ``peer0 of carrier`` or ``haproxy in east``."""
     if step.kind == "cluster":
-        return f"cluster {step.cluster}"
+        return f"kind cluster in {step.cluster}"
     if step.kind == "handoff" or (step.organization is not None and step.organization in step.label.split("-")):
         return name_step(step)
     if step.organization is None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import textwrap
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
@@ -70,6 +71,29 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
         break_on_hyphens=False,
     ) or [""]
     return _restore_styles(full_text, pieces, clean_spans, hang)
+
+
+def draw_frame(
+    lines: Sequence[Line], canvas: Canvas, title: Sequence[Span], *, edge: str = "dim", note: str = "", foot: Line = ()
+) -> list[Line]:
+    """Lines that are 4 cells narrower than the canvas, in a frame. `note` stands right of the title, `foot` below."""
+    corners, rule, bar = ("╭╮╰╯", "─", "│") if canvas.unicode else ("++++", "-", "|")
+
+    def draw_border(start: str, label: Line, end: str, right: str = "") -> Line:
+        label = ((" ", ""), *Canvas(canvas.width - 6, unicode=canvas.unicode).fit(*label), (" ", "")) if label else ()
+        room = canvas.width - 4 - measure(label)
+        right = f" {right} " if right and len(right) + 4 < room else ""
+        return ((start + rule, edge), *label, (rule * (room - len(right)), edge), (right, "dim"), (rule + end, edge))
+
+    body = [
+        ((f"{bar} ", edge), *line, (" " * (canvas.width - 4 - measure(line)), ""), (f" {bar}", edge)) for line in lines
+    ]
+    return [draw_border(corners[0], tuple(title), corners[1], note), *body, draw_border(corners[2], foot, corners[3])]
+
+
+def measure(spans: Iterable[Span]) -> int:
+    """The number of cells of a line."""
+    return sum(cell_len(text) for text, _ in spans)
 
 
 def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:

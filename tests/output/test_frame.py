@@ -82,7 +82,7 @@ def test_what_failed_and_what_runs_is_always_seen(clusters):
     assert f"cluster-{clusters - 1:02}" in picture
     if clusters <= 6:
         assert "boom" in picture
-        assert "s39 in cluster" in picture
+        assert " s39 " in picture
 
 
 def test_many_waiting_domains_are_one_line_each():
@@ -92,7 +92,7 @@ def test_many_waiting_domains_are_one_line_each():
         record = DnsRecord(name=f"*.{name}", type="A", value="203.0.113.1")
         view.apply(DnsWaiting(step="x", cluster=f"cluster-{i:02}", domain=name, records=(record,), servers={"a": "b"}))
     picture = plain(frame(view, 3.0, Canvas(79, 23)))
-    assert [line.split() for line in picture.splitlines() if " IN A " in line] == [
+    assert [line.split()[1:-1] for line in picture.splitlines() if " IN A " in line] == [
         [f"*.c{i}.example.com.", "300", "IN", "A", "203.0.113.1"] for i in range(6)
     ]
 

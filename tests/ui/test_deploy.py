@@ -112,7 +112,7 @@ class Shown:
         self.pilot: Pilot[Any] = await self._running.__aenter__()
         self.session = Played(self.events)
         # a run reads the port from its simulated clusters
-        self.session.loopbacks = {"http://validator-1rpc.east.example.test": "127.0.0.1:41873"}
+        self.session.loopbacks = {"http://member-supplychain-1rpc.east.example.test": "127.0.0.1:41873"}
         self.app.sessions.append(self.session)
         await self.session.fed.wait()
         if self.events[-1].type == "run-finished":
@@ -163,8 +163,8 @@ async def test_every_state_at_every_size(state, size, snapshot):
 @pytest.mark.parametrize("size", SIZES[:2], ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
     async with Shown(STATES["running"](), size) as shown:
-        await shown.press("right", "down", "enter")
-        assert shown.screen.query_one(RunTree).chosen.key == "o/west/carrier"
+        await shown.press("right", "enter")
+        assert shown.screen.query_one(RunTree).chosen.key == "c/west"
         snapshot(shown.pilot, "deploy-steps")
         await shown.press("s")
         assert not shown.screen.query_one(RunTree).region.area

@@ -116,13 +116,13 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
         [*events, CheckDone(result=CheckResult(id="exposure-route", category="exposure", status="warning", **seen))]
     )
     assert describe_run(view) == describe_run(RunView.of(events))
-    assert "! admin is open" in plain(draw_needs(view, Canvas(100)))
+    assert "admin is open" in plain(draw_needs(view, Canvas(100)))[1]
     assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close --preset a.yaml"
 
 
 def test_the_report_has_the_drawing_and_the_table() -> None:
     html = page.render(facts.of(RunView.of(recording("besu-two-clusters"))))
-    assert "──✓───▶" in html and "All 18 names" in html
+    assert "Validators" in html and "All 18 host names" in html
 
 
 def test_only_the_node_with_the_fault_is_marked() -> None:

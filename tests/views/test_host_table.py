@@ -38,7 +38,7 @@ def skipped(host, *ids):
 
 
 def list_rows(checks, origin="here", **options):
-    return [(row.host, row.state, *row.stages) for row in list_rows_by_origin(checks, **options)[origin]]
+    return [(row.host, row.state, *row.stages[:3]) for row in list_rows_by_origin(checks, **options)[origin]]
 
 
 def test_a_closed_port_fails_only_the_names_behind_it():

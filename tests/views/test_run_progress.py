@@ -33,7 +33,7 @@ def end(step, outcome, kind="release"):
 
 def test_each_step_is_counted_once():
     view = RunView.of([start(), end("bank", "ok"), end("carrier", "failed"), end("store", "skipped")])
-    assert "".join(text for text, _ in count_steps(view.steps.values())) == "1 done, 1 failed, 1 waiting"
+    assert "".join(text for text, _ in count_steps(view.steps.values())) == "1 done, 1 failed, 1 blocked"
 
 
 def test_one_missing_image_is_one_problem_with_three_places():

@@ -275,15 +275,15 @@ def _locate_failure(
 def _describe_failure(pattern: Pattern, cluster: str, to: str, wrong: Sequence[Trouble], sharing: Sequence[str]) -> str:
     kind, _, address = wrong[0].key.partition(" ")
     # a port is closed for all names behind it, so the name of the first one would mislead
-    first = f"{address}: {wrong[0].words.rpartition(': ')[2]}" if kind == "tcp" else wrong[0].words
-    first += f" (and {len(wrong) - 1} more)" if len(wrong) > 1 else ""
+    first = f"{wrong[0].words.rpartition(': ')[2]} at {address}" if kind == "tcp" else wrong[0].words
+    first += f", and {len(wrong) - 1} more" if len(wrong) > 1 else ""
     if pattern == "everywhere":
         return f"neither pods in {cluster} nor this machine can reach {to}: {first}"
     if pattern == "hairpin":
         return f"hairpin: pods in {to} cannot reach their own gateway at its external address: {first}"
     others = [name for name in sharing if name != cluster]
     also = f"; the same from {', '.join(others)}" if others else ""
-    return f"pods in {cluster} cannot reach {to}, but this machine can: {first}{also}"
+    return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
 def _choose_remedy(pattern: Pattern, look: Look, to: str, wrong: Sequence[Trouble]) -> str:

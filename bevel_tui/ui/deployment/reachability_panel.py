@@ -18,7 +18,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.dashboard.check_screen import CheckScreen
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views import host_table
-from bevel_tui.views.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
+from bevel_tui.views.host_rows import HERE, HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.state_labels import Line, Span
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas
@@ -33,13 +33,20 @@ class ReachabilityPanel(Lines):
     help_text = (
         "Left and Right choose where the checks ran. Enter shows all checks of a name.\n\n"
         "Each row follows a connection: DNS, TCP, TLS, then the answer of the node. ✓ passed, ✗ failed, ! warning, "
-        "· not tested because an earlier stage failed. A dash means that the stage does not apply to the name."
+        "· not tested because an earlier stage failed. Route is the way from the gateway to the node's pods."
     )
     DEFAULT_CSS = "ReachabilityPanel { height: 1fr; overflow-y: hidden; }"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("enter", "open", "Details", id="hosts.open", tooltip="Show all checks of the selected name"),
         Binding("left", "switch(-1)", "Previous origin", show=False, id="hosts.left"),
-        Binding("right", "switch(1)", "From", id="hosts.right", tooltip="Show the checks from the next cluster"),
+        Binding(
+            "right",
+            "switch(1)",
+            "From",
+            id="hosts.right",
+            key_display="←→",
+            tooltip="Show the checks from the next cluster",
+        ),
         Binding("up", "move(-1)", show=False, id="hosts.up"),
         Binding("down", "move(1)", show=False, id="hosts.down"),
         Binding("pageup", "move(-10)", show=False, id="hosts.page-up"),
@@ -53,12 +60,15 @@ class ReachabilityPanel(Lines):
         self.rows_by_origin: dict[str, list[HostRow]] = {}
         self._source: tuple[tuple[CheckResult, ...], bool] | None = None
         self._only_problems = False
+        #: clusters whose folded rows the user has opened
+        self._unfolded: set[str] = set()
         #: the user's choices; None until there is one
         self._origin: str | None = None
         self._key: tuple[str, ...] | None = None
         #: the first visible line of the table
         self._top = 0
         self._table_width = 0
+        self._shown_key: tuple[str, ...] | None = None
         #: the lines right of the table; they begin at the line of its titles
         self._beside: list[Line] = []
         #: for clicks: the row of each visible line, and the columns of each origin
@@ -98,12 +108,17 @@ class ReachabilityPanel(Lines):
 
     @property
     def rows(self) -> list[HostRow]:
-        """The rows that the filters leave."""
-        return [
+        """The rows that the filters leave. If a failure has more rows than fit, rows that are alike are folded."""
+        rows = [
             row
             for row in self.rows_by_origin.get(self.origin, ())
             if (is_bad(row.state) or not self._only_problems) and is_match(f"{row.host} {row.answer}", self.pattern)
         ]
+        room = self.content_region.height - (4 if self.room >= _SIDE_BY_SIDE else 7)
+        is_long = len(rows) + len({row.cluster for row in rows}) > room
+        if is_long and not self.pattern and any(row.state == "failed" for row in rows):
+            return fold_rows(rows, keep=self._unfolded)
+        return rows
 
     @property
     def selected(self) -> HostRow | None:
@@ -121,7 +136,7 @@ class ReachabilityPanel(Lines):
 
     def _draw(self) -> None:
         canvas, selected = Canvas(self.room, self.content_region.height), self.selected
-        self._row_at, self._beside = {}, []
+        self._row_at, self._beside, self._shown_key = {}, [], selected.key if selected else None
         if not canvas.height:
             return
         if selected is None:
@@ -148,12 +163,15 @@ class ReachabilityPanel(Lines):
         titles, *table = host_table.draw_table(self.rows, Canvas(self._table_width))
         lines = [self._draw_origins(canvas), *([()] if self._table_width < canvas.width else []), titles.line]
         room = max(1, min(len(table), height - len(lines) - 1))
-        cursor = next(number for number, entry in enumerate(table) if entry.row is selected)
+        cursor = next(
+            number for number, entry in enumerate(table) if entry.row is not None and entry.row.key == selected.key
+        )
         self._top = max(0, min(self._top, cursor - 1, len(table) - room), cursor - room + 1)
         for line, row in table[self._top : self._top + room]:
             if row is not None:
                 self._row_at[len(lines)] = row
-            lines.append(line)
+            (sign, kind), *rest = line
+            lines.append(((">" + sign[1:], kind), *rest) if row is not None and row.key == selected.key else line)
         hidden = {"above": table[: self._top], "below": table[self._top + room :]}
         counts = {side: sum(entry.row is not None for entry in entries) for side, entries in hidden.items()}
         more = ", ".join(f"{count} more {side}" for side, count in counts.items() if count)
@@ -163,22 +181,22 @@ class ReachabilityPanel(Lines):
 
     def _explain_no_rows(self) -> str:
         if self.pattern:
-            return "No name matches the filter."
+            return "No host name matches the filter."
         if self._only_problems and self.rows_by_origin:
             return "No problems."
         return (
-            "The names appear here when their nodes have started."
+            "Host names appear here when their nodes have started."
             if self._source and self._source[1]
-            else "No name was checked."
+            else "No host name was checked."
         )
 
     def _draw_origins(self, canvas: Canvas) -> Line:
         """The origins as tabs. If they do not fit, the line starts near the selected one."""
         tabs = {name: host_table.draw_origin(name, rows, canvas) for name, rows in self.rows_by_origin.items()}
         names, current = list(tabs), self.origin
-        spans: list[Span] = [(" From ", "dim")]
+        spans: list[Span] = [(" Checked from ", "dim")]
         first, last = 0, names.index(current)
-        while first < last and sum(cell_len(tabs[name][0]) + 2 for name in names[first : last + 1]) > canvas.width - 9:
+        while first < last and sum(cell_len(tabs[name][0]) + 2 for name in names[first : last + 1]) > canvas.width - 17:
             first += 1
         spans += [("…", "dim")] if first else []
         self._origin_at = {}
@@ -192,7 +210,7 @@ class ReachabilityPanel(Lines):
     def render_line(self, y: int) -> Strip:
         """Draw one line. The selected row has the colours of the cursor."""
         row, strip = self._row_at.get(y), super().render_line(y)
-        if row is not None and row is self.selected:
+        if row is not None and row.key == self._shown_key:
             cursor = "lines--cursor" if self.has_focus else "lines--cursor-blurred"
             strip = self.strip(self._shown[y], self.get_component_rich_style(cursor, partial=True))
         if not 0 <= y - 2 < len(self._beside):
@@ -225,8 +243,13 @@ class ReachabilityPanel(Lines):
         self._draw()
 
     def action_open(self) -> None:
-        """Show all checks of the selected row."""
-        if (row := self.selected) is not None:
+        """Show all checks of the selected row, or the rows that it stands for."""
+        row = self.selected
+        if row is not None and row.size > 1:
+            self._unfolded.add(row.cluster)
+            self._key = next(each.key for each in self.rows if (each.cluster, each.state) == (row.cluster, row.state))
+            self._draw()
+        elif row is not None:
             self.app.push_screen(CheckScreen(*row.checks, title=row.host))
 
     def on_click(self, event: events.Click) -> None:
@@ -239,7 +262,7 @@ class ReachabilityPanel(Lines):
                 if offset.x in columns:
                     self._show_origin(origin)
         elif (row := self._row_at.get(offset.y)) is not None and offset.x <= self._table_width:
-            if row is self.selected:
+            if row.key == self._shown_key:
                 self.action_open()
             self._origin, self._key = self.origin, row.key
             self._draw()

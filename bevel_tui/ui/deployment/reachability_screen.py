@@ -17,13 +17,14 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import ledger, ordered
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.host_table import draw_answer
+from bevel_tui.views.host_table import draw_answer, draw_paths
 from bevel_tui.views.problems import draw_problem, from_run
 from bevel_tui.views.reachability import draw_connection_help
 from bevel_tui.views.run_drawing import describe_reachability
 from bevel_tui.views.run_panels import ledger_line
+from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.ui.deployment.run_host import RunHost
@@ -122,9 +123,14 @@ class ReachScreen(_SessionScreen):
         lines += ledger_line(ledger(view.checks), canvas)
         if view.finished is not None and view.finished.error and not view.checks:
             lines += draw_problem(from_run(view.finished), canvas)
-        if self.has_class("-tall") and len(view.clusters) in (2, 3):
+        if view.finished is None and (nodes := [step for step in view.steps.values() if step.is_node]):
+            started = f"  {sum(step.state in DONE for step in nodes)} of {len(nodes)} nodes have started."
+            lines += wrap(canvas, (f"{started} Then a pod in each cluster repeats the checks.", "dim"))
+        if self.has_class("-tall") and len(view.clusters) == 2:
             drawing = describe_reachability(self.session.view, view.checks)
-            lines += [(), *draw(drawing, Canvas(min(canvas.width, 105), max(5, height // 7))).lines]
+            lines += [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
+        elif 2 < len(view.clusters) < height // 3 - 2 and (paths := draw_paths(view.checks, canvas)):
+            lines += [(), *paths]
         return lines
 
     # ------------------------------------------------------------ actions

@@ -35,7 +35,7 @@ from bevel_tui.views.run_problems import list_run_problems
 from bevel_tui.views.run_progress import draw_progress
 from bevel_tui.views.run_topics import name_place
 from bevel_tui.views.state_labels import Line, clean, join_words
-from bevel_tui.views.text_width import Canvas, command
+from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
     from bevel_tui.ui.deployment.run_host import RunHost
@@ -49,7 +49,7 @@ _NEEDS = (
     "DNS records can be copied in your provider's format, and the run continues when they exist. "
     "After you fix a problem, press t to retry the failed steps."
 )
-_MAP = f"Click a cluster to see its steps, their events and their logs.\n\n{NetworkMap.help_text}"
+_MAP = f"Choose a cluster with the arrow keys or the mouse. Enter shows its steps.\n\n{NetworkMap.help_text}"
 _DETAIL = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
 
 
@@ -224,19 +224,22 @@ class DeployScreen(BaseScreen):
         view, needs = self.session.view, self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
-        blocks = [run_panels.draw_needs(view, canvas), self._list_retry_keys(canvas)]
-        result = [*run_panels.draw_result(view, canvas), *self._list_addresses(canvas), *self._list_next_keys(canvas)]
-        blocks.insert(0 if view.finished is not None and view.finished.exit_code == 0 else 1, result)
-        lines = [line for block in blocks if block for line in ((), *block)][1:]
+        repair_keys = self._draw_keys({"retry": "Retry", "tab('logs')": "Logs", "copy": "Copy"})
+        problems = run_panels.draw_needs(
+            view, canvas, keys=repair_keys, dns_keys=self._draw_keys({"copy": "Copy the records"})
+        )
+        result = run_panels.draw_result(view, canvas, example=self._write_example_call(), keys=self._draw_next_keys())
+        lines = (
+            [*result, *problems] if view.finished is not None and view.finished.exit_code == 0 else [*problems, *result]
+        )
         self.set_class(bool(lines), "-needed")
         self.set_class(bool(lines) and (self._tab == "needs" or not self._chose_tab), "-needs-first")
         self.set_class(view.finished is not None, "-ended")
         is_alone = not self._shows_steps and (view.finished is not None or self.has_class("-low"))
         is_sized_by_styles = is_alone or (self.has_class("-narrow") and self._shows_steps)
         room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
-        needs.styles.height = None if is_sized_by_styles else min(len(lines) + 1, room)
-        spare = self.app.size.height - len(lines) - 20  # the drawing, the answer and the keys take the rest
-        needs.show([*lines, *(run_panels.draw_names(view, Canvas(min(width, 80), spare)) if is_alone else ())])
+        needs.styles.height = None if is_sized_by_styles else min(len(lines), room)
+        needs.show(lines)
         return len(lines)
 
     def _name_key(self, action: str) -> str:
@@ -244,47 +247,19 @@ class DeployScreen(BaseScreen):
         bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
         return self.app.get_key_display(bindings[-1]) if bindings else ""
 
-    def _list_keys(self, canvas: Canvas, offers: dict[str, str]) -> list[Line]:
+    def _draw_keys(self, offers: dict[str, str]) -> Line:
+        """The keys of those actions that are available, each with its words."""
         keys = [(key, words) for action, words in offers.items() if (key := self._name_key(action))]
-        return run_panels.list_keys(canvas, "Next", keys) if keys else []
+        return tuple(span for key, words in keys for span in (("  ", ""), (key, "cyan"), (f" {words}", "")))[1:]
 
-    def _list_retry_keys(self, canvas: Canvas) -> list[Line]:
-        if self.has_class("-low") or self._shows_steps or not self.check_action("retry", ()):
-            return []
-        return self._list_keys(
-            canvas, {"retry": "retry", "tab('logs')": "logs", "steps": "all steps", "cancel": "cancel"}
-        )
-
-    def _list_next_keys(self, canvas: Canvas) -> list[Line]:
-        """After the run: the keys that lead on."""
+    def _draw_next_keys(self) -> Line:
+        """After a deployment: the keys that lead on."""
         view = self.session.view
         if view.finished is None or view.command != "deploy":
-            return []
-        offers = {"reach": "reachability"} if view.checks else {}
-        offers |= {"send": "send a transaction", "watch": "dashboard", "practise": "break something"}
-        return self._list_keys(canvas, offers | ({"back": "edit"} if self._from_wizard else {}))
-
-    def _list_addresses(self, canvas: Canvas) -> list[Line]:
-        """One address of each organization. A large terminal also has a call of the first one."""
-        view = self.session.view
-        endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
-        if not endpoints or view.finished is None or view.finished.exit_code != 0:
-            return []
-        shown = endpoints[: 2 if self.has_class("-low") else 4]
-        width = max(len(endpoint.organization) for endpoint in shown)
-        texts = [f"{endpoint.organization:<{width}}  {endpoint.url}" for endpoint in shown]
-        texts += [f"and {len(endpoints) - len(shown)} more"] if len(endpoints) > len(shown) else []
-        lines = [
-            line
-            for number, text in enumerate(texts)
-            for line in run_panels.draw_fact(canvas, "" if number else "Addresses", text)
-        ]
-        if self.has_class("-low"):
-            return lines
-        if example := self._write_example_call():
-            first, *rest = command(canvas, example, indent=run_panels.LABEL)
-            lines += [(("Try it".ljust(run_panels.LABEL), "bold"), *first[1:]), *rest]
-        return [*lines, ()]
+            return ()
+        offers = {"reach": "Reachability"} if view.checks else {}
+        offers |= {"send": "Send a transaction", "watch": "Dashboard", "practise": "Break something"}
+        return self._draw_keys(offers | ({"back": "Edit"} if self._from_wizard else {}))
 
     def _write_example_call(self) -> str:
         """A call of the first endpoint that this machine can reach; empty if there is none."""
@@ -394,7 +369,8 @@ class DeployScreen(BaseScreen):
         view = self.session.view if self.is_mounted else None
         going = view is not None and view.finished is None and self.session.running and not view.interrupted
         if action in ("pause", "extend", "cancel"):
-            return going or (action == "cancel" and view is not None and view.finished is None)
+            is_working = going and view is not None and not view.held
+            return is_working or (action == "cancel" and view is not None and view.finished is None)
         if action == "retry":
             return going and bool(self._list_retried_steps())
         if action in ("practise", "watch"):
