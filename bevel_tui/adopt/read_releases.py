@@ -10,14 +10,15 @@ import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
+from functools import partial
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_client
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster, Objects
-from bevel_tui.clusters.labels import NETWORK
-from bevel_tui.clusters.observe import list_applications
+from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.deploy.decide.cluster_view import ClusterView
 from bevel_tui.deploy.decide.gitops_releases import running_tags
 from bevel_tui.helm.argocd_applications import IN_CLUSTER, application_release, values_files
 from bevel_tui.helm.release_records import decode
@@ -27,7 +28,8 @@ from bevel_tui.platforms.common.adoption_records import InstalledRelease, Place,
 from bevel_tui.platforms.common.module_protocols import Adoption
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import get_labels, get_spec
+from bevel_tui.records.labels import NETWORK
+from bevel_tui.records.objects import Object, get_labels, get_spec
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.survey import FoundGateway
 from bevel_tui.survey.providers import find_gateways
@@ -98,7 +100,7 @@ async def _read_applications(clients: Mapping[str, Cluster]) -> dict[str, list[M
     applications_by_context: dict[str, list[Mapping[str, Any]]] = {context: [] for context in clients}
     for home, client in clients.items():
         try:
-            listed_applications = await list_applications(client)
+            listed_applications = await _list_applications(client)
         except ApiError as error:
             raise cluster_error(client, error) from None
         for application in listed_applications:
@@ -240,7 +242,8 @@ async def _with_tags(client: Cluster, release: Running, adoption: Adoption | Non
     )
     paths = adoption.DECIDED.get(release.chart, ()) if adoption else ()
     defaults: dict[str, Any] = {}
-    for path, tag in (await running_tags(step, paths, client.get)).items():
+    tags = await evaluate_in(client, lambda now: running_tags(step, paths, partial(now.get, client.context)))
+    for path, tag in tags.items():
         defaults = merge_values(defaults, nest_value(path, tag))
     return replace(release, defaults=defaults)
 
@@ -274,3 +277,7 @@ def _convert_release(release: Running) -> InstalledRelease:
         manager=release.manager,
         manifest=release.manifest,
     )
+
+
+async def _list_applications(client: Cluster) -> tuple[Object, ...]:
+    return await evaluate_in(client, lambda running: ClusterView(running, client.context).applications())

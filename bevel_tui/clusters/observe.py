@@ -14,10 +14,12 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from bevel_tui.clusters.cached_cluster import CachedCluster, StoredRecord, list_applications
+from bevel_tui.clusters.cached_cluster import CachedCluster
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.helm.release_records import unpacked
 from bevel_tui.kube.client import ApiError
@@ -34,6 +36,7 @@ from bevel_tui.plan.running.running import (
     ObservedCluster,
     OneObject,
     Question,
+    Releases,
     Running,
     UnknownKind,
 )
@@ -41,10 +44,9 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, STOPPED
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
-from bevel_tui.records.release_revision import HELM_RECORDS
 from bevel_tui.records.steps import ObjectRef
 
-__all__ = ["CachedCluster", "StoredRecord", "list_applications"]
+__all__ = ["CachedCluster"]
 
 T = TypeVar("T")
 #: by the type of a question, the function that answers it. It may raise BevelError and ApiError
@@ -96,6 +98,12 @@ async def evaluate(
             running = await _read(missing.questions, running, clusters, readers or {})
 
 
+async def evaluate_in(client: Cluster, rule: Callable[[Running], T]) -> T:
+    """Like `evaluate`, for a rule about one cluster. The name of the cluster is its context."""
+    name = client.context
+    return await evaluate(rule, Running("", {name: ObservedCluster(name)}), {name: Access(name, name, None, client)})
+
+
 def _list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
     for name in clusters:
         yield OneObject(name, cluster_identities.SYSTEM)
@@ -108,7 +116,7 @@ def _list_first_questions(network: Network, clusters: Iterable[str], command: Co
         cluster, namespace = organization.cluster, namespace_of(network, organization)
         if organization.managed and cluster in clusters:
             yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
-            yield ObjectList(cluster, "v1", "Secret", namespace, labels=HELM_RECORDS)
+            yield Releases(cluster, namespace)
             yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
             yield ObjectList(cluster, "v1", "PersistentVolumeClaim", namespace)
             if command.name != "destroy":
@@ -155,6 +163,8 @@ async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Access
             return tuple(
                 await clusters[cluster].client.list(api_version, kind, namespace, labels=labels, fields=fields)
             )
+        case Releases(cluster, namespace):
+            return await release_records(clusters[cluster].client, namespace)
         case ReleaseValues(cluster, namespace, secret):
             record = await clusters[cluster].client.get(ObjectRef("v1", "Secret", secret, namespace))
             with contextlib.suppress(ValueError):

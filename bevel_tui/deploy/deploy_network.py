@@ -22,12 +22,12 @@ from bevel_tui.clusters.state import interrupted_checks
 from bevel_tui.clusters.state.lease import delete_dead_lease
 from bevel_tui.deploy import gateways_first
 from bevel_tui.deploy.build_images import build_images
-from bevel_tui.deploy.compare.step_actions import decide_steps
+from bevel_tui.deploy.compare.compare_steps import compare_steps
 from bevel_tui.deploy.confirm import confirm_proposal
 from bevel_tui.deploy.execute_plan import execute_plan
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
 from bevel_tui.deploy.install.node_turns import wait_for_removals
-from bevel_tui.deploy.prepare import observe_clusters, prepare_run
+from bevel_tui.deploy.prepare import prepare_run
 from bevel_tui.deploy.remove.destroy import Removal, found_releases
 from bevel_tui.deploy.remove.rollback import roll_back
 from bevel_tui.deploy.revoke_users import apply_revocations, begin_revocations
@@ -144,7 +144,7 @@ async def _change_clusters(
     async with hold_leases(run, ctx.clusters, names) as taken_over:
         await confirm_proposal(run, names)
         if taken_over:
-            ctx.decisions = await decide_steps(ctx, observe_clusters(run.clusters))
+            ctx.decisions = await compare_steps(ctx)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
@@ -257,7 +257,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
         await removal.carry_out(early_steps, needs)
         if not _has_succeeded(run):
             return
-        ctx.decisions = await decide_steps(ctx, observe_clusters(run.clusters))
+        ctx.decisions = await compare_steps(ctx)
     await execute_plan(run, ctx)
     late_steps = tuple(step for step in run.proposal.removals.late if step.id in removal_ids)
     if not _has_succeeded(run, checks=False):

@@ -117,7 +117,7 @@ def _choose_budget(ctx: RunContext, step: Step, *, starts_early: bool) -> float 
         return None  # another operator may take any time
     budget = ctx.options.budget(step.kind)
     if budget is not None:
-        budget += getattr(step, "waits_up_to", 0)
+        budget += step.waits_up_to
     if budget is None or not isinstance(step, CheckStep) or not starts_early:
         return budget
     release_budget = ctx.options.budget("release")  # the check begins before the last releases have ended

@@ -16,7 +16,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.admission.obstacle import Obstacle
 from bevel_tui.deploy.admission.review import find_obstacles
 from bevel_tui.deploy.backends import Backends
-from bevel_tui.deploy.compare.secret_variables import STAMP_VARIABLE
+from bevel_tui.deploy.decide.secret_variables import STAMP_VARIABLE
 from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
 from bevel_tui.deploy.prepare import compare_deployment

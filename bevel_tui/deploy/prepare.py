@@ -8,7 +8,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
-from bevel_tui.clusters.cached_cluster import CachedCluster
 from bevel_tui.clusters.connect_clusters import (
     cluster_error,
 )
@@ -21,8 +20,8 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.admission.review import refuse_obstacles
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.build_images import read_versions
-from bevel_tui.deploy.compare import foreign_releases
-from bevel_tui.deploy.compare.step_actions import decide_steps
+from bevel_tui.deploy.compare.compare_steps import compare_steps
+from bevel_tui.deploy.decide import foreign_releases
 from bevel_tui.deploy.dns import external_dns_credentials
 from bevel_tui.deploy.install import returning_validators
 from bevel_tui.deploy.install.render_check import render_each_chart
@@ -67,7 +66,7 @@ async def prepare_run(run: Run, watcher: Watcher, work: Path) -> RunContext:
     for text in loss_gate.describe_kept(run.proposal.refusals):
         ctx.emit(Notice(level="warning", text=text))
     await wait_for_namespaces(ctx)
-    await _compare_steps(ctx)
+    await _judge_steps(ctx)
     run.proposal = ctx.proposal
     report_placeholder_charts(ctx)
     run.proposal.enforce()
@@ -98,19 +97,19 @@ async def compare_deployment(
         with workdir() as work:
             try:
                 ctx = await _open_context(proposal, clusters, options, backends, watcher, work)
-                await _compare_steps(ctx)
+                await _judge_steps(ctx)
                 yield ctx
             finally:
                 await watcher.close()
 
 
-async def _compare_steps(ctx: RunContext) -> None:
+async def _judge_steps(ctx: RunContext) -> None:
     """Decide what each step does, and add the effects and refusals that follow to the proposal. Raises BevelError."""
-    ctx.decisions = await decide_steps(ctx, observe_clusters(ctx.clusters))
+    ctx.decisions = await compare_steps(ctx)
     if any(refusal.is_about_state for refusal in ctx.proposal.refusals):
         return
     ctx.schedule.returning, new_ledgers = await returning_validators.find(ctx)
-    proposal = ctx.proposal.judge([*new_ledgers, *foreign_releases.list_replacements(ctx)])
+    proposal = ctx.proposal.judge([*new_ledgers, *foreign_releases.list_replacements(ctx.proposal, ctx.decisions)])
     if proposal.command.plan is None:
         effects = await evaluate(
             lambda now: list_step_effects(replace(proposal, running=now), ctx.decisions), proposal.running, ctx.clusters
@@ -141,11 +140,6 @@ async def _open_inbox(ctx: RunContext) -> None:
             await ctx.handoffs.inbox.read()
         except ApiError as error:
             raise cluster_error(next(iter(ctx.clusters.values())).client, error) from None
-
-
-def observe_clusters(clusters: Mapping[str, Access]) -> dict[str, CachedCluster]:
-    """Return the observed state of every cluster, to be read again."""
-    return {name: CachedCluster(access.client) for name, access in clusters.items()}
 
 
 def _resolve_secrets(plan: Plan) -> Secrets:

@@ -43,6 +43,7 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
         left_alone=tuple(options.left_alone),
         purge=options.purge_data,
         close=options.close,
+        corrections=options.corrections,
         has_own_charts=options.charts is not None,
         plan=plan,
     )

@@ -6,8 +6,7 @@ import asyncio
 import errno
 from dataclasses import replace
 
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.deploy.compare.step_actions import decide_steps
+from bevel_tui.deploy.compare.compare_steps import compare_steps
 from bevel_tui.deploy.dns import dns_step, gateway_step
 from bevel_tui.deploy.install import (
     handoff_step,
@@ -59,8 +58,7 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
         if not step.managed:
             return await wait_for_bundle.perform(ctx, step)
         if again or after_silence:
-            observed = {name: CachedCluster(access.client) for name, access in ctx.clusters.items()}
-            decided = await decide_steps(ctx, observed, step.id)
+            decided = await compare_steps(ctx, step.id)
             if step.id in decided:
                 ctx.decisions[step.id] = decided[step.id]
         remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - began)

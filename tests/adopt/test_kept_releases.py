@@ -11,18 +11,18 @@ from typing import Any, Literal
 
 import pytest
 
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.clusters.state.shared_gateways import OtherNetworks
-from bevel_tui.deploy.compare.adopted_release_values import decide_kept_release, with_values
-from bevel_tui.deploy.compare.step_actions import _is_done_without
-from bevel_tui.deploy.decide.decision import Action, Decision
+from bevel_tui.deploy.decide.adopted_release_values import decide_kept_release, with_values
+from bevel_tui.deploy.decide.step_actions import _is_done_without
 from bevel_tui.helm.running_values import Running
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.decision import Action, Decision
+from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 from tests.deploy.conftest import MemoryCluster
+from tests.deploy.views import apply_rule
 
 
 def network(preset: str, state: Literal["new", "existing"]) -> Network:
@@ -77,8 +77,10 @@ async def test_an_adopted_export_keeps_its_patched_chart(is_exported: bool) -> N
     metadata = {"name": "record", "namespace": step.namespace}
     cluster.put({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": {"release": text}})
     ctx = SimpleNamespace(
-        shared=OtherNetworks(), plan=SimpleNamespace(network_name="n"), emit=SimpleNamespace(hide=list)
+        shared=OtherNetworks(), plan=SimpleNamespace(network_name="n"), running=SimpleNamespace(time=0.0)
     )
     adopted = replace(step, values={"image": {"besu": {"tag": "2"}}}, decided=("image.besu.tag",))
-    decision = await decide_kept_release(ctx, CachedCluster(cluster), adopted, (Record(1, "deployed", "record"),), "1")
+    decision = await apply_rule(
+        cluster, lambda view: decide_kept_release(ctx, view, adopted, (Record(1, "deployed", "record"),), "1")
+    )
     assert (decision.repair is None) == is_exported

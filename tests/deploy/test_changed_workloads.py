@@ -9,11 +9,12 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.deploy.compare.changed_workloads import foreign_managers, is_newer, other_programs
-from bevel_tui.deploy.compare.step_actions import inspect_objects
+from bevel_tui.deploy.compare.changed_workloads import is_newer
+from bevel_tui.deploy.decide.manual_changes import foreign_managers, other_programs
+from bevel_tui.deploy.decide.step_actions import inspect_objects
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
+from tests.deploy.views import apply_rule
 
 REPLICAS = {"f:spec": {"f:replicas": {}}}
 TEMPLATE = {"f:spec": {"f:template": {"f:spec": {"f:containers": {}}}}}
@@ -86,4 +87,4 @@ async def test_objects_that_the_chart_lacks_are_not_missing(world: Any, in_chart
         expects=(Expected(ObjectRef("v1", "ConfigMap", "settings", "alpha")),),
     )
     records = (Record(1, "deployed", str(meta["name"])),)
-    assert await inspect_objects(CachedCluster(cluster), step, records) == (damage, not damage)
+    assert await apply_rule(cluster, lambda view: inspect_objects(view, step, records)) == (damage, not damage)

@@ -6,18 +6,21 @@ import asyncio
 import base64
 import gzip
 import json
+from types import SimpleNamespace
 from typing import Any
 
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.clusters.labels import NETWORK, TAKEN_OVER
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.deploy.compare.foreign_releases import is_removable
 from bevel_tui.deploy.decide.gitops_releases import ApplyingProgram, staying_releases
 from bevel_tui.helm.driver import Operation
+from bevel_tui.plan.decide.removals import is_removable
+from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.running.running import Running
+from bevel_tui.records.labels import NETWORK, TAKEN_OVER
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
+from tests.deploy.views import apply_rule
 
 pytestmark = pytest.mark.looptime(start=0)
 
@@ -155,10 +158,9 @@ async def test_a_release_is_found_by_the_namespace_in_its_record(world: Any, kin
     meta = {"name": "sh.helm.release.v1.validator-1.v1", "namespace": "flux-system", "labels": labels}
     east = world.clusters["east"]
     east.put({"apiVersion": "v1", "kind": kind, "metadata": meta, "data": data})
-    observed = CachedCluster(east)
-    stored = await observed.stored_elsewhere("alpha", "validator-1")
+    stored = await apply_rule(east, lambda view: view.stored_elsewhere("alpha", "validator-1"))
     assert stored is not None and (stored.kind, stored.namespace) == (kind, "flux-system")
-    assert await observed.stored_elsewhere("beta", "validator-1") is None
+    assert await apply_rule(east, lambda view: view.stored_elsewhere("beta", "validator-1")) is None
     install(world, "validator-1", "alpha")
     east.remove("v1", "Secret", "alpha", "sh.helm.release.v1.validator-1.v1")
     end = await refused(world)
@@ -180,7 +182,8 @@ def test_only_own_gateways_are_removed(history: tuple[str | None, ...], applied:
         id="east/gateway", cluster="east", namespace="n", release="g", chart="c", chart_version="1", origin="gateways"
     )
     records = tuple(Record(number, "deployed", "", network=name) for number, name in enumerate(history, 1))
-    assert is_removable(step, records, "supply", adopted=False, applied=applied) == removable
+    proposal = SimpleNamespace(former_steps=[step] * applied, shared=OtherNetworks(), running=Running("supply"))
+    assert is_removable(proposal, step, records) == removable
 
 
 @pytest.mark.parametrize("flux", [True, False])

@@ -1,118 +1,24 @@
-"""Workloads of a release that somebody changed in the cluster: scaled to 0, or with other images or commands.
-
-Helm and the digest of a release do not show such changes. Other changes are left alone: more or fewer pods, resources,
-and everything that admission webhooks add.
-"""
+"""Take manually changed workloads back, so that Helm can apply their release again."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
 
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
+from bevel_tui.deploy.decide.manual_changes import KINDS, find_object, foreign_managers, pair_containers, workloads_of
 from bevel_tui.diagnosis.object_fields import containers, selects
-from bevel_tui.helm.release_records import decode
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.transport import FIELD_MANAGER
 from bevel_tui.platforms.common.pod_policy import qualify_image
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import Object, get_labels, get_metadata, get_pod_spec, get_spec
+from bevel_tui.records.objects import Object, get_labels, get_spec
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-_KINDS = ("StatefulSet", "Deployment")
-#: fields of a container that decide which program runs
-_PROGRAM = ("image", "command", "args")
-#: the annotation with which Helm marks its objects; its field manager also applied the other fields
-_HELM_MARK = "f:meta.helm.sh/release-name"
-#: controllers of Kubernetes, such as the HorizontalPodAutoscaler, whose changes are no manual changes
-_CONTROLLERS = "kube-"
 #: attempts to replace an object that others change at the same time
 _ATTEMPTS = 10
 _VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
-
-
-async def changed_workload(
-    observed: CachedCluster, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
-) -> str:
-    """Describe the first workload of an installed release that somebody changed. Empty if there is none.
-
-    The programs of an `adopted` release belong to whoever installed it, so only a stop counts there. Raises BevelError
-    if the cluster cannot be used.
-    """
-    suspects = []
-    for ref in _workloads_of(step):
-        live = await observed.get(ref)
-        if live is not None and (_is_stopped(live) or (foreign_managers(live) and not adopted)):
-            suspects.append((ref, live))
-    if not suspects or not records:
-        return ""
-    installed = await _read_manifest(observed, step, records)
-    for ref, live in suspects:
-        installed_workload = _find_object(ref, installed)
-        if installed_workload is not None and _is_stopped(live) and not _is_stopped(installed_workload):
-            return f"{ref.kind} {ref.name} is scaled to 0"
-        for change in (
-            other_programs(installed_workload, live) if installed_workload is not None and not adopted else ()
-        ):
-            return f"{ref.kind} {ref.name} {change}"
-    return ""
-
-
-async def is_in_manifest(observed: CachedCluster, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
-    """Whether the installed revision contains an object. True if its manifest cannot be read."""
-    installed = await _read_manifest(observed, step, records)
-    return not installed or _find_object(ref, installed) is not None
-
-
-async def _read_manifest(observed: CachedCluster, step: ReleaseStep, records: Sequence[Record]) -> Sequence[Object]:
-    """The objects of the newest revision. Empty if Helm's record cannot be read."""
-    if not records:
-        return ()
-    secret = await observed.get(ObjectRef("v1", "Secret", records[-1].secret, step.namespace))
-    try:
-        return decode(secret).objects if secret is not None else ()
-    except ValueError:
-        return ()
-
-
-def other_programs(wanted: Object, live: Object) -> Iterator[str]:
-    """Yield the manual changes of a workload's containers, as the end of a sentence. `wanted` is from the release.
-
-    Without another field manager there are none: an admission webhook changed what Helm applied, and would do so again.
-    """
-    if not foreign_managers(live):
-        return
-    for wanted_container, live_container in _pair_containers(wanted, live):
-        name = wanted_container.get("name")
-        if live_container is None:
-            yield f"is missing its container {name}"
-            continue
-        for key in _PROGRAM:
-            live_value, planned_value = live_container.get(key), wanted_container.get(key)
-            if planned_value and live_value != planned_value:
-                yield f"has a different {key} in container {name}" + (
-                    f": {live_value} instead of {planned_value}" if key == "image" else ""
-                )
-
-
-def foreign_managers(live: Object) -> tuple[Mapping[str, Any], ...]:
-    """The entries in managedFields of people and programs that set the number or the spec of a workload's pods.
-
-    Helm itself and controllers of Kubernetes are left out.
-    """
-    entries = get_metadata(live).get("managedFields") or ()
-    helm = {entry.get("manager") for entry in entries if _marks_release(entry)}
-    return tuple(
-        entry
-        for entry in entries
-        if _sets_pods(entry)
-        and entry.get("manager") not in helm
-        and not str(entry.get("manager")).startswith(_CONTROLLERS)
-    )
 
 
 async def take_back(client: Cluster, step: ReleaseStep, wanted: Iterable[Object]) -> tuple[str, ...]:
@@ -122,7 +28,7 @@ async def take_back(client: Cluster, step: ReleaseStep, wanted: Iterable[Object]
     BevelError(STEP_FAILED) if an older version would replace a newer one, which may have converted the node's data, and
     ApiError.
     """
-    return await _take_back(client, _workloads_of(step), tuple(wanted), by_hand=True)
+    return await _take_back(client, workloads_of(step), tuple(wanted), by_hand=True)
 
 
 async def take_back_revision(client: Cluster, namespace: str, wanted: Iterable[Object]) -> None:
@@ -131,7 +37,7 @@ async def take_back_revision(client: Cluster, namespace: str, wanted: Iterable[O
     refs = tuple(
         ObjectRef(str(obj["apiVersion"]), str(obj["kind"]), str(obj["metadata"]["name"]), namespace)
         for obj in objects
-        if obj.get("kind") in _KINDS and obj["metadata"].get("namespace") in (None, namespace)
+        if obj.get("kind") in KINDS and obj["metadata"].get("namespace") in (None, namespace)
     )
     await _take_back(client, refs, objects, by_hand=False)
 
@@ -142,7 +48,7 @@ async def _take_back(
     """`by_hand`: only versions that somebody set by hand are compared with the planned ones."""
     notices, prepared = [], []
     for ref in refs:
-        live, planned = await client.get(ref), _find_object(ref, objects)
+        live, planned = await client.get(ref), find_object(ref, objects)
         entries = foreign_managers(live) if live is not None else ()
         if live is not None and planned is not None and (entries or not by_hand):
             await _refuse_older(client, ref, planned, live, by_hand=by_hand)
@@ -180,7 +86,7 @@ async def _remove_foreign_managers(client: Cluster, ref: ObjectRef) -> None:
 async def _refuse_older(
     client: Cluster, ref: ObjectRef, planned_workload: Object, live: Object, *, by_hand: bool
 ) -> None:
-    for planned, current in _pair_containers(planned_workload, live):
+    for planned, current in pair_containers(planned_workload, live):
         live_image, planned_image = str((current or {}).get("image")), str(planned.get("image"))
         if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live, live_image):
             continue
@@ -225,38 +131,3 @@ def is_newer(image: str, other: str) -> bool:
         return False
     first, second = ([int(part) for part in match["version"].split(".")] for match in (first_match, second_match))
     return first > second
-
-
-def _pair_containers(
-    planned_workload: Object, live: Object
-) -> Iterator[tuple[Mapping[str, Any], Mapping[str, Any] | None]]:
-    """Each container of a release's workload with the live one of the same name."""
-    for field in ("initContainers", "containers"):
-        current = {container.get("name"): container for container in get_pod_spec(live).get(field) or ()}
-        for container in get_pod_spec(planned_workload).get(field) or ():
-            yield container, current.get(container.get("name"))
-
-
-def _workloads_of(step: ReleaseStep) -> tuple[ObjectRef, ...]:
-    return tuple(item.ref for item in step.expects if item.ref.kind in _KINDS and not item.hook)
-
-
-def _find_object(ref: ObjectRef, objects: Iterable[Object]) -> Object | None:
-    return next(
-        (obj for obj in objects if (obj.get("kind"), get_metadata(obj).get("name")) == (ref.kind, ref.name)),
-        None,
-    )
-
-
-def _sets_pods(entry: Mapping[str, Any]) -> bool:
-    spec = (entry.get("fieldsV1") or {}).get("f:spec") or {}
-    return "f:replicas" in spec or "f:spec" in (spec.get("f:template") or {})
-
-
-def _marks_release(entry: Mapping[str, Any]) -> bool:
-    metadata = (entry.get("fieldsV1") or {}).get("f:metadata") or {}
-    return _HELM_MARK in (metadata.get("f:annotations") or {})
-
-
-def _is_stopped(workload: Object) -> bool:
-    return get_spec(workload).get("replicas") == 0

@@ -1,1 +1,1 @@
-"""Decisions as pure functions and tables, so that tests need no cluster. `compare` reads the facts for them."""
+"""What each step of a deployment does, from its release and its objects in the cluster. Pure and synchronous."""

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.helm.running_values import FLUX, FLUX_NAME, merge_values, nest_value
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.argocd import MANAGER, TRACKING, application_of
 from bevel_tui.records.objects import Object, get_annotations, get_labels, get_pod_spec
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-Get = Callable[[ObjectRef], Awaitable[Mapping[str, Any] | None]]
+Get = Callable[[ObjectRef], Object | None]
 
 #: annotations that Helm writes on the objects of a release
 _HELM, _HELM_NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
@@ -52,15 +53,14 @@ def release_of(obj: Object) -> tuple[str, str] | None:
     return (str(annotations.get(_HELM_NAMESPACE)), str(annotations[_HELM])) if _HELM in annotations else None
 
 
-async def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgram | None:
+def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgram | None:
     """Return the program that applies a release. None if no object exists, or if it is an ordinary release of Helm.
 
     `recorded` means that Helm's record is a Secret in the release's namespace. Without one, a running workload that
     Helm installed belongs to a program that keeps its records in another place.
     """
     unknown = None
-    for item in step.expects:
-        obj = None if item.hook else await get(item.ref)
+    for obj in apply_to_each(get, (item.ref for item in step.expects if not item.hook)):
         if obj is None:
             continue
         if (program := program_of(obj)) is not None:
@@ -129,7 +129,7 @@ def deleting_values(values: Mapping[str, Any], path: str = "") -> Iterator[str]:
             yield from deleting_values(value, f"{place}.")
 
 
-async def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dict[str, str]:
+def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dict[str, str]:
     """The image tags that run, by the dotted path of the value that sets each. Paths that set no tag are left out."""
     tags: dict[str, str] = {}
     for path in paths:
@@ -141,7 +141,7 @@ async def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dic
             if not marked or path in tags:
                 continue
             meta = manifest["metadata"]
-            live = await get(ObjectRef(manifest["apiVersion"], manifest["kind"], meta["name"], step.namespace))
+            live = get(ObjectRef(manifest["apiVersion"], manifest["kind"], meta["name"], step.namespace))
             containers = live["spec"]["template"]["spec"]["containers"] if live else ()
             for container in containers:
                 if container["name"] in marked:

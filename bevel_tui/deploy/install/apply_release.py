@@ -9,27 +9,13 @@ from dataclasses import replace
 
 from bevel_tui.clusters import object_values
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.labels import (
-    CHART,
-    CLOSED,
-    DEFAULTS,
-    DIGEST,
-    ENV_STAMP,
-    NETWORK,
-    PATCHED,
-    REVISION_PREFIX,
-    TAKEN_OVER,
-)
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
-from bevel_tui.deploy.compare.adopted_release_values import KEPT
-from bevel_tui.deploy.compare.installed_release import digest_patched_chart
-from bevel_tui.deploy.compare.secret_variables import add_stamp, stamp_secret
-from bevel_tui.deploy.decide.decision import Decision
+from bevel_tui.deploy.compare.compare_steps import digest_patched_chart
+from bevel_tui.deploy.decide.adopted_release_values import KEPT
 from bevel_tui.deploy.decide.release_digests import LENGTH, release_digest
-from bevel_tui.deploy.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
+from bevel_tui.deploy.decide.secret_variables import add_stamp, stamp_secret
 from bevel_tui.deploy.dns.addresses import in_plan
 from bevel_tui.deploy.install import immutable_fields
 from bevel_tui.deploy.install.api_outage import check_response
@@ -40,11 +26,25 @@ from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.helm.driver import Operation, Outcome
 from bevel_tui.plan.corrections import list_revisions
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, Notice, ReleaseApplied
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.labels import (
+    CHART,
+    CLOSED,
+    DEFAULTS,
+    DIGEST,
+    ENV_STAMP,
+    NETWORK,
+    PATCHED,
+    REVISION_PREFIX,
+    TAKEN_OVER,
+)
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.objects import get_labels, get_metadata
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 _UNRECORDED = "Helm finished the operation, but could not record it, because the connection to the cluster was lost"

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.observe import CachedCluster
+from bevel_tui.clusters.observe import evaluate_in
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.deploy.install import terminating_crds
 from bevel_tui.deploy.install.wait_until_ready import ReleaseWait
@@ -62,7 +62,7 @@ async def wait_for_namespaces(ctx: RunContext) -> None:
 async def _wait_for_namespace(ctx: RunContext, step: NamespaceStep) -> None:
     client = ctx.access(step).client
     ref = ObjectRef("v1", "Namespace", str(step.namespace))
-    namespace = await CachedCluster(client).get(ref)
+    namespace = await evaluate_in(client, lambda running: running.get(client.context, ref))
     if namespace is None or not is_being_deleted(namespace) or is_deletion_blocked(namespace):
         return
     text = f"Namespace {step.namespace} is still being deleted. The run will start when the deletion is complete."

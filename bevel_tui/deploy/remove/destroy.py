@@ -17,12 +17,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import Literal
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.observe import begin_observation, evaluate, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
@@ -181,7 +182,8 @@ async def _find_applying_program(
     """Return the program that would create a removed release again. Raises ApiError."""
     if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
         return None
-    return await applied_by(step, access.client.get, recorded=bool(_records_of(step, installed_releases)))
+    is_recorded, name = bool(_records_of(step, installed_releases)), access.client.context
+    return await evaluate_in(access.client, lambda now: applied_by(step, partial(now.get, name), recorded=is_recorded))
 
 
 async def _delete_network_records(run: Run, access: Access, last_inventory: Mapping[str, str]) -> None:

@@ -30,6 +30,7 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.plan.producers import find_producer, list_private_keys
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import CheckStep, HandoffStep, ObjectRef, ReleaseStep, Step, StepNeed
 
@@ -186,7 +187,7 @@ class RunContext:
     progress: Progress
     #: the steps of the last deployment
     former_steps: tuple[Step, ...] = ()
-    #: what `step_actions.decide_steps` decided, by step
+    #: what `compare_steps` decided, by step
     decisions: dict[str, Decision] = field(default_factory=dict)
     schedule: Schedule = field(default_factory=Schedule)
     effects: Effects = field(default_factory=Effects)
@@ -201,25 +202,11 @@ class RunContext:
 
     def producer(self, source: ObjectRef, cluster: str) -> ReleaseStep | None:
         """Return the release that creates an object according to the plan."""
-        for step in self.plan.steps:
-            if not isinstance(step, ReleaseStep) or step.cluster != cluster:
-                continue
-            if any(product.ref == source for product in step.produces) or any(
-                item.ref == source for item in step.expects
-            ):
-                return step
-        return None
+        return find_producer(self.plan.steps, source, cluster)
 
     def private_keys(self, source: ObjectRef, cluster: str) -> tuple[str, ...]:
         """Return the data keys of an object that the plan declares private."""
-        return tuple(
-            key
-            for step in self.plan.steps
-            if isinstance(step, ReleaseStep) and step.cluster == cluster
-            for product in step.produces
-            if product.ref == source
-            for key in product.private
-        )
+        return list_private_keys(self.plan.steps, source, cluster)
 
     def pending(self, cluster: str) -> frozenset[ObjectRef]:
         """Return the objects that unfinished steps will still create in a cluster."""

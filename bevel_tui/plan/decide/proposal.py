@@ -59,6 +59,7 @@ class Command:
     left_alone: tuple[str, ...] = ()
     purge: bool = False
     close: bool = False
+    corrections: bool = False
     has_own_charts: bool = False
     #: a plan of the caller, which is used unchanged
     plan: Plan | None = None

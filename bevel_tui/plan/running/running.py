@@ -19,7 +19,7 @@ from bevel_tui.plan.running.stored_records import StoredHistory
 from bevel_tui.plan.running.volume_marks import is_claim_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_metadata, get_name
-from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 T = TypeVar("T")
@@ -61,6 +61,14 @@ class ObjectList(Question[tuple[Object, ...]]):
     namespace: str | None = None
     labels: str | None = None
     fields: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Releases(Question[Mapping[str, tuple[Record, ...]]]):
+    """The revisions of each Helm release of a namespace, the oldest first."""
+
+    cluster: str
+    namespace: str
 
 
 class NotObserved(Exception):  # noqa: N818
@@ -112,7 +120,7 @@ class Running:
             raise NotObserved([question])
         answer = self.answers[question]
         if isinstance(answer, BevelError):
-            raise type(answer)(answer.code, answer.message, remedy=answer.remedy, details=answer.details)
+            raise answer.with_traceback(None)
         return cast("T", answer)
 
     def get(self, cluster: str, ref: ObjectRef) -> Object | None:
@@ -247,7 +255,7 @@ class RunningNamespace:
     @property
     def releases(self) -> Mapping[str, tuple[Record, ...]]:
         """The revisions of each Helm release, the oldest first."""
-        return group_revisions(self.running.list(self.cluster, "v1", "Secret", self.name, labels=HELM_RECORDS))
+        return self.running.answer(Releases(self.cluster, self.name))
 
     @property
     def secrets(self) -> tuple[Object, ...]:

@@ -12,31 +12,34 @@ import base64
 from collections.abc import Mapping
 from typing import Any, Literal
 
-from bevel_tui.clusters.object_values import fill_object_values
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.deploy.run.run_context import RunContext
+from bevel_tui.deploy.decide.cluster_view import ClusterView
+from bevel_tui.deploy.decide.questions import (
+    GivenSecrets,
+)
 from bevel_tui.helm.release_records import unpacked
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.plan.corrections import has_only_jobs
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.object_values import put_object_values
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep
 
 #: ``chart``: only the generated chart differs. ``policy``: only the pod policy of Jobs differs
 Difference = Literal["chart", "policy", "other"]
 
 
-async def find_difference(
-    ctx: RunContext, cluster: CachedCluster, step: ReleaseStep, installed: Record, followed: Mapping[str, bytes]
+def find_difference(
+    proposal: Proposal, cluster: ClusterView, step: ReleaseStep, installed: Record, followed: Mapping[str, bytes]
 ) -> Difference:
-    """Return why a release has another digest than planned. Raises ApiError."""
+    """Return why a release has another digest than planned."""
     if step.origin != "own" and not has_only_jobs(step):
         return "other"
-    release = await read_release(cluster, step, installed)
+    release = read_release(cluster, step, installed)
     if release is None or not followed.items() <= list_chart_files(release).items():
         return "other"
     try:
-        planned = ctx.tools.secrets.fill(await fill_object_values(step.values, ctx.access(step).client))
+        planned = proposal.running.answer(GivenSecrets()).fill(put_object_values(step.values, cluster.get))
     except BevelError:  # the step that creates the object has not run
         return "other"
     recorded = release.get("config") or {}
@@ -46,10 +49,10 @@ async def find_difference(
     return "policy" if is_policy else "other"
 
 
-async def read_release(cluster: CachedCluster, step: ReleaseStep, record: Record) -> dict[str, Any] | None:
+def read_release(cluster: ClusterView, step: ReleaseStep, record: Record) -> dict[str, Any] | None:
     """Return Helm's record with its values, which must not be shown. None if it is damaged."""
     try:
-        return unpacked(await cluster.get(ObjectRef("v1", "Secret", record.secret, step.namespace)) or {})
+        return cluster.unpack(step, record, unpacked)
     except ValueError:
         return None
 
@@ -77,7 +80,7 @@ def _without_policy(values: Mapping[str, Any]) -> dict[str, Any]:
     return {**values, "global": {**(values.get("global") or {}), "podPolicy": None}}
 
 
-async def has_unfinished_job(cluster: CachedCluster, step: ReleaseStep) -> bool:
+def has_unfinished_job(cluster: ClusterView, step: ReleaseStep) -> bool:
     """Whether a Job of the release exists and has not succeeded. Hooks do not count."""
-    jobs = [await cluster.find(item.ref) for item in step.expects if item.ref.kind == "Job" and not item.hook]
+    jobs = [cluster.find(item.ref) for item in step.expects if item.ref.kind == "Job" and not item.hook]
     return any(job is not None and judge_readiness("Job", job).state != "ready" for job in jobs)

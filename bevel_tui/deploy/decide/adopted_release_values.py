@@ -1,26 +1,23 @@
 """Decisions on releases of existing organizations, which another program deployed.
 
 Such a release keeps the values that it runs with, except for those that the preset determines (`ReleaseStep.decided`).
-This module only reads from the cluster. The release records have no digest of the values, because these may contain
+The release records have no digest of the values, because these may contain
 passwords. Instead, the label `DIGEST` has the value `KEPT` after bevel-tui has upgraded the release.
 """
 
 from __future__ import annotations
 
-import asyncio
-import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
+from bevel_tui.deploy.decide.cluster_view import ClusterView
 from bevel_tui.deploy.decide.gitops_releases import applied_by, running_tags
-from bevel_tui.deploy.decide.repair_table import TABLE, Repair, find_situation, hooks_of
-from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.helm.argocd_applications import application_release
 from bevel_tui.helm.running_values import FLUX, Running, merge_values, nest_value, running
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
 from bevel_tui.plan.masked_json import is_secret_key
 from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
@@ -28,7 +25,8 @@ from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ReleaseStep
 
 #: value of the label `DIGEST` for a release that keeps its values
 KEPT = "kept"
@@ -58,17 +56,17 @@ def keeps_values(step: ReleaseStep, records: tuple[Record, ...]) -> bool:
     return step.decided is not None and (not records or records[-1].digest in (None, KEPT))
 
 
-async def decide_kept_release(
-    ctx: RunContext, observed: CachedCluster, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
+def decide_kept_release(
+    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
 ) -> KeptReleaseDecision:
     """Compare a release with the values that the preset determines. Raises BevelError."""
-    owner = ctx.shared.owner(step, ctx.plan.network_name)
+    owner = proposal.shared.owner(step, proposal.plan.network_name)
     if not records:
-        applied = await applied_by(step, observed.get, recorded=False)
+        applied = applied_by(step, observed.get, recorded=False)
         if applied is not None:
-            return await _decide_without_records(observed, step, applied.program)
+            return _decide_without_records(observed, step, applied.program)
         return KeptReleaseDecision(
-            await _with_common_values(ctx, observed, step),
+            _with_common_values(proposal, observed, step),
             TABLE["absent", hooks_of(step.expects)],
             "it is not installed",
         )
@@ -76,10 +74,9 @@ async def decide_kept_release(
     installed_here = newest.network == owner
     # a failed upgrade by another program has left the previous revision running
     base = newest if installed_here else next((r for r in reversed(records) if r.status == "deployed"), newest)
-    running_values = await _read_running_values(observed, step, base)
-    ctx.emit.hide(_secret_texts(running_values.given))
+    running_values = _read_running_values(observed, step, base)
     wanted_step = with_values(step, running_values)
-    state = find_situation(records, digest=KEPT, network=owner, now=time.time())
+    state = find_situation(records, digest=KEPT, network=owner, now=proposal.running.time)
     if not installed_here and newest.status not in ("deployed", "failed"):
         cause = f"another program has an unfinished operation on it ({newest.status})"
         return KeptReleaseDecision(wanted_step, TABLE["unknown", "none"], cause)
@@ -115,9 +112,9 @@ async def decide_kept_release(
     )
 
 
-async def _decide_without_records(observed: CachedCluster, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
+def _decide_without_records(observed: ClusterView, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
     """Compare a release that another program applies without Helm. Its objects show the running version."""
-    tags = await running_tags(step, determined_paths(step), observed.get)
+    tags = running_tags(step, determined_paths(step), observed.get)
     changed_tags = {path: tag for path, tag in tags.items() if tag != text(step.values, path)}
     if not changed_tags:
         return KeptReleaseDecision(step, TABLE["same", "none"], f"{manager} applies it")
@@ -155,10 +152,10 @@ def with_values(step: ReleaseStep, found: Running) -> ReleaseStep:
     return replace(form, expects=expected_objects(manifests(form)))
 
 
-async def _with_common_values(ctx: RunContext, observed: CachedCluster, step: ReleaseStep) -> ReleaseStep:
+def _with_common_values(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> ReleaseStep:
     """Return the step for a new release, with the common values of the organization's other releases in its namespace."""
-    installed_values = await _values_of_others(ctx, observed, step)
-    adoption = platform(ctx.network.platform.type).adoption()
+    installed_values = _values_of_others(proposal, observed, step)
+    adoption = platform(proposal.network.platform.type).adoption()
     values: dict[str, Any] = dict(step.values)
     for path in (*_COMMON, *(adoption.COMMON if adoption else ())):
         if (common := value(installed_values, path)) is not None and _has_parent_value(step.values, path):
@@ -166,36 +163,33 @@ async def _with_common_values(ctx: RunContext, observed: CachedCluster, step: Re
     return replace(step, values=values)
 
 
-async def _values_of_others(ctx: RunContext, observed: CachedCluster, step: ReleaseStep) -> Mapping[str, Any]:
+def _values_of_others(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> Mapping[str, Any]:
     """Return the values of a running release in the same namespace, preferably one with the same chart."""
     other_releases = [
         other_release
-        for other_release in ctx.plan.steps
+        for other_release in proposal.plan.steps
         if isinstance(other_release, ReleaseStep)
         and (other_release.cluster, other_release.namespace) == (step.cluster, step.namespace)
     ]
     for other_release in sorted(other_releases, key=lambda other_release: other_release.chart != step.chart):
-        records = await observed.records(str(other_release.namespace), other_release.release)
+        records = observed.records(str(other_release.namespace), other_release.release)
         if records and records[-1].status == "deployed" and keeps_values(other_release, records):
-            return (await _read_running_values(observed, other_release, records[-1])).given
+            return (_read_running_values(observed, other_release, records[-1])).given
     for other_release in sorted(other_releases, key=lambda other_release: other_release.chart != step.chart):
-        stored = await observed.stored_elsewhere(str(other_release.namespace), other_release.release)
+        stored = observed.stored_elsewhere(str(other_release.namespace), other_release.release)
         if stored is not None:
-            return (await asyncio.to_thread(running, stored.content)).given
+            return observed.unpack_object(stored.content, running).given
     names = {other_release.release for other_release in other_releases}
     applied = [
-        release
-        for application in await observed.applications()
-        if (release := application_release(application)) is not None
+        release for application in observed.applications() if (release := application_release(application)) is not None
     ]
     same = [release for release in applied if release.namespace == step.namespace and release.name in names]
     return next((r.given for r in sorted(same, key=lambda r: r.chart != step.chart)), {})
 
 
-async def _read_running_values(observed: CachedCluster, step: ReleaseStep, record: Record) -> Running:
-    secret = await observed.get(ObjectRef("v1", "Secret", record.secret, step.namespace))
+def _read_running_values(observed: ClusterView, step: ReleaseStep, record: Record) -> Running:
     try:
-        return await asyncio.to_thread(running, secret or {})
+        return observed.unpack(step, record, running)
     except ValueError as error:
         raise BevelError(
             Code.STEP_FAILED,
@@ -216,13 +210,13 @@ def _has_parent_value(values: Mapping[str, Any], path: str) -> bool:
     return not parent or value(values, parent) is not None
 
 
-def _secret_texts(values: Any, key: str = "") -> Iterator[str]:
+def list_secret_texts(values: Any, key: str = "") -> Iterator[str]:
     """Yield the texts under keys that look secret. They must not appear in events."""
     if isinstance(values, Mapping):
         for name, child in values.items():
-            yield from _secret_texts(child, str(name))
+            yield from list_secret_texts(child, str(name))
     elif isinstance(values, list | tuple):
         for child in values:
-            yield from _secret_texts(child, key)
+            yield from list_secret_texts(child, key)
     elif isinstance(values, str) and is_secret_key(key):
         yield values

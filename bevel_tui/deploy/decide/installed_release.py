@@ -9,15 +9,18 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bevel_tui.clusters.interfaces import Located
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.deploy.compare.former_repository import find_installed_form
-from bevel_tui.deploy.compare.recorded_values import find_difference, has_unfinished_job
-from bevel_tui.deploy.decide.release_digests import LENGTH, expected_digest, release_digest
-from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.helm.release_charts import ReleaseCharts
+from bevel_tui.deploy.decide.cluster_view import ClusterView
+from bevel_tui.deploy.decide.former_repository import find_installed_form
+from bevel_tui.deploy.decide.questions import (
+    PatchedDigest,
+    UncorrectedChart,
+)
+from bevel_tui.deploy.decide.recorded_values import find_difference, has_unfinished_job
+from bevel_tui.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections, takes_corrections
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.records.located_chart import Located
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, ReleaseStep
 
 #: for a change of a patch or a script that no revision describes
@@ -39,15 +42,15 @@ class Comparison:
     corrections: tuple[Correction, ...] = ()
 
 
-async def compare_release(
-    ctx: RunContext,
-    cluster: CachedCluster,
+def compare_release(
+    proposal: Proposal,
+    cluster: ClusterView,
     step: ReleaseStep,
     records: tuple[Record, ...],
     located: Located,
     files: Mapping[str, bytes] | None,
 ) -> Comparison:
-    """Compare the release's newest record with the plan. `files` are its followed files. Raises ApiError, BevelError."""
+    """Compare the release's newest record with the plan. `files` are its followed files. Raises BevelError."""
     installed = next((record for record in reversed(records) if record.status == "deployed"), None)
     if installed is None:
         return Comparison(step, located)
@@ -56,23 +59,19 @@ async def compare_release(
         return Comparison(step, located, corrections=corrections)
     uncorrected = take_back_corrections(step, installed.revisions)
     if uncorrected is not step:
-        located = await ctx.tools.charts.locate(uncorrected)  # a generated chart depends on the values
+        located = proposal.running.answer(UncorrectedChart(step.id, uncorrected))
     if files is None:
-        digest = installed.digest if _is_permanent(ctx, step, installed) else None
+        digest = installed.digest if _is_permanent(proposal, step, installed) else None
         return Comparison(uncorrected, located, digest, corrections=corrections)
-    digest, defect = await _find_expected_digest(ctx, cluster, uncorrected, installed, located, files)
-    if (
-        digest == installed.digest
-        and not corrections
-        and await _is_revised(ctx, uncorrected, installed, located, files)
-    ):
+    digest, defect = _find_expected_digest(proposal, cluster, uncorrected, installed, located, files)
+    if digest == installed.digest and not corrections and _is_revised(proposal, uncorrected, installed, located, files):
         corrections = (REVISED_CHART,)
     return Comparison(uncorrected, located, digest, defect, corrections)
 
 
-async def _find_expected_digest(
-    ctx: RunContext,
-    cluster: CachedCluster,
+def _find_expected_digest(
+    proposal: Proposal,
+    cluster: ClusterView,
     step: ReleaseStep,
     installed: Record,
     located: Located,
@@ -81,35 +80,29 @@ async def _find_expected_digest(
     digest, defect = expected_digest(step, located.digest, files, installed.digest)
     if installed.digest is None or installed.digest == digest:
         return digest, defect
-    difference = await find_difference(ctx, cluster, step, installed, files)
-    if difference == "policy" and await has_unfinished_job(cluster, step):
+    difference = find_difference(proposal, cluster, step, installed, files)
+    if difference == "policy" and has_unfinished_job(cluster, step):
         return digest, ""
-    if difference != "other" or _is_permanent(ctx, step, installed):
+    if difference != "other" or _is_permanent(proposal, step, installed):
         return installed.digest, ""
-    if not defect and (form := await find_installed_form(ctx, cluster, step, installed, located, files)):
+    if not defect and (form := find_installed_form(proposal, cluster, step, installed, located, files)):
         return (digest, form.correction) if form.correction else (installed.digest, "")
     return digest, defect
 
 
-def _is_permanent(ctx: RunContext, step: ReleaseStep, installed: Record) -> bool:
+def _is_permanent(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
     """Whether a release is never upgraded after its Job has run, regardless of the plan."""
-    return step.once and installed.network == ctx.shared.owner(step, ctx.plan.network_name)
+    return step.once and installed.network == proposal.shared.owner(step, proposal.plan.network_name)
 
 
-async def _is_revised(
-    ctx: RunContext, step: ReleaseStep, installed: Record, located: Located, files: Mapping[str, bytes]
+def _is_revised(
+    proposal: Proposal, step: ReleaseStep, installed: Record, located: Located, files: Mapping[str, bytes]
 ) -> bool:
     """Whether a release that the preset does not change would get another chart."""
     if not takes_corrections(step):
         return False
     if step.origin == "own":
         return release_digest(step, located.digest, files) != installed.digest
-    return installed.patched_digest is not None and installed.patched_digest != await digest_patched_chart(ctx, step)
-
-
-async def digest_patched_chart(ctx: RunContext, step: ReleaseStep) -> str:
-    """Return the value of the label `PATCHED`. Raises BevelError."""
-    charts = ctx.tools.charts
-    if not isinstance(charts, ReleaseCharts):  # a program may have given the run other charts
-        return "none"
-    return (await charts.digest_patched(step)).removeprefix("sha256:")[:LENGTH]
+    return installed.patched_digest is not None and installed.patched_digest != proposal.running.answer(
+        PatchedDigest(step.id, step)
+    )

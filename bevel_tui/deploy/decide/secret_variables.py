@@ -12,13 +12,16 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.clusters.labels import is_ours
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
+from bevel_tui.deploy.decide.cluster_view import ClusterView
+from bevel_tui.deploy.decide.questions import (
+    GivenSecrets,
+)
 from bevel_tui.deploy.decide.release_digests import LENGTH
-from bevel_tui.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
+from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep, SecretStep
 
 STAMP_VARIABLE = "BEVEL_TUI_ENV_STAMP"
@@ -30,16 +33,16 @@ def stamp_secret(secret: Object) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
 
 
-async def has_old_secrets(ctx: RunContext, cluster: CachedCluster, step: ReleaseStep, installed: Record) -> bool:
+def has_old_secrets(proposal: Proposal, cluster: ClusterView, step: ReleaseStep, installed: Record) -> bool:
     """Whether a release was installed with other secret variables than its Secret has, or will have in this run."""
     if step.env_secret is None:
         return False
-    secret = await cluster.get(step.env_secret)
+    secret = cluster.get(step.env_secret)
     if secret is None:
         return True
-    for source in (other for other in ctx.plan.steps if isinstance(other, SecretStep) and other.id in step.needs):
+    for source in (other for other in proposal.plan.steps if isinstance(other, SecretStep) and other.id in step.needs):
         if source.name == step.env_secret.name and is_ours(secret):
-            secret = {**secret, "data": ctx.tools.secrets.data(source)}
+            secret = {**secret, "data": proposal.running.answer(GivenSecrets()).data(source)}
     return stamp_secret(secret) != installed.env_stamp
 
 

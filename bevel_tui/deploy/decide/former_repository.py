@@ -8,44 +8,43 @@ show the patches. The record has no subcharts, so this comparison is only for re
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
 
-from bevel_tui.clusters.interfaces import Located
-from bevel_tui.clusters.observe import CachedCluster
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.deploy.compare.recorded_values import has_values, list_chart_files, read_release
-from bevel_tui.deploy.run.run_context import RunContext
-from bevel_tui.helm import bevel_release
-from bevel_tui.helm.release_charts import ReleaseCharts
+from bevel_tui.deploy.decide.cluster_view import ClusterView
+from bevel_tui.deploy.decide.questions import (
+    ChartFiles,
+    ChartPin,
+    GivenSecrets,
+)
+from bevel_tui.deploy.decide.recorded_values import has_values, list_chart_files, read_release
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.records.located_chart import Located
 from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 
-async def find_installed_form(
-    ctx: RunContext,
-    cluster: CachedCluster,
+def find_installed_form(
+    proposal: Proposal,
+    cluster: ClusterView,
     step: ReleaseStep,
     record: Record,
     located: Located,
     followed: Mapping[str, bytes],
 ) -> EarlierForm | None:
     """Return the form of `step` that is installed with the repository's chart, or None. Raises BevelError."""
-    charts = ctx.tools.charts
-    if record.has_chart_label or not isinstance(charts, ReleaseCharts):
+    pin = None if record.has_chart_label else proposal.running.answer(ChartPin(step.chart))
+    if pin is None or pin.digest != located.digest:
         return None
-    pin = bevel_release.load_release().charts.get(step.chart)
-    if pin is None or pin.changed_templates is None or pin.digest != located.digest:
-        return None
-    release = await read_release(cluster, step, record)
+    release = read_release(cluster, step, record)
     if release is None:
         return None
     chart, installed = release.get("chart") or {}, list_chart_files(release)
     if get_metadata(chart).get("version") != pin.version or not followed.items() <= installed.items():
         return None
     for form in (EarlierForm(step.values, step.patches), *step.earlier):
-        if not has_values(release.get("config"), ctx.tools.secrets.fill(form.values)):
+        if not has_values(release.get("config"), proposal.running.answer(GivenSecrets()).fill(form.values)):
             continue
-        planned = await charts.tree(replace(step, patches=form.patches))
+        planned = proposal.running.answer(ChartFiles(step.id, tuple(form.patches), step))
         templates = {path for path in (*planned, *installed) if path.startswith("templates/")}
         if all(planned.get(path) == installed.get(path) for path in templates.difference(pin.changed_templates)):
             return form
