@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
 
+from bevel_tui.clusters.chain_height import read_chain_height
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each, connect_some
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
@@ -25,7 +26,7 @@ from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.removal_order import cluster_of, removal_order
-from bevel_tui.plan.running.questions import FormerCluster, HasDnsRecords, NewestBlocks
+from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import (
@@ -84,11 +85,14 @@ def list_readers(clusters: dict[str, Access], options: RunOptions, backends: Bac
         reach = backends.reach(question.network, options)
         return await read_newest_blocks(reach, question.network, question.steps, clusters, asked)
 
+    async def read_height(question: ChainHeight) -> int | None:
+        return await read_chain_height(question.network, question.steps, clusters)
+
     async def read_dns(question: HasDnsRecords) -> bool:
         reach = backends.reach(question.network, options)
         return await has_dns_records(reach, question.step, question.gateway, clusters[question.step.cluster])
 
-    return {FormerCluster: connect, NewestBlocks: read_blocks, HasDnsRecords: read_dns}
+    return {FormerCluster: connect, NewestBlocks: read_blocks, ChainHeight: read_height, HasDnsRecords: read_dns}
 
 
 async def make_partial_proposal(

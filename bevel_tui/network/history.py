@@ -65,12 +65,18 @@ class Past(permanent_facts.Past):
         history = platform(self.founding.platform.type).history()
         return replace(past, ledger=history.settle(past, releases)) if history else past
 
-    def observe(self, wanted: Network, now: float, read: Callable[[str, ObjectRef], Object | None]) -> Past:
+    def observe(
+        self,
+        wanted: Network,
+        now: float,
+        read: Callable[[str, ObjectRef], Object | None],
+        read_height: Callable[[], int | None],
+    ) -> Past:
         """The past with what the platform must see in the clusters on its way to `wanted`. `now` is Unix time."""
         observe_ledger = getattr(platform(self.founding.platform.type).history(), "observe", None)
         if observe_ledger is None or wanted.platform.type != self.founding.platform.type:
             return self
-        return replace(self, ledger=observe_ledger(self, wanted, now, read))
+        return replace(self, ledger=observe_ledger(self, wanted, now, read, read_height))
 
     def _as_joined(self, organization: Organization) -> Organization:
         """The organization as it was when it joined. If it has moved since, its nodes joined anew in the new place."""

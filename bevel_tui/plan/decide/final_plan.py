@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.change_rules import list_effects
@@ -23,6 +24,7 @@ from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.past import presume_defaults, presume_exposure, recall_past, resolve_recorded, settle_past
+from bevel_tui.plan.running.questions import ChainHeight
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.organizations import founder
@@ -98,7 +100,8 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
         past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
     former_steps = recorded_steps if tried is None else _plan_applied(command, past)
     if command.name == "deploy":
-        past = past.observe(proposal.network, running.time, running.get_if_connected)
+        read_height = partial(running.answer, ChainHeight(past.deployed, tuple(former_steps)))
+        past = past.observe(proposal.network, running.time, running.get_if_connected, read_height)
         past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
     proposal = replace(
         proposal,

@@ -52,6 +52,14 @@ class NewestBlocks(Question[Mapping[str, int]]):
 
 
 @dataclass(frozen=True, slots=True)
+class ChainHeight(Question[int | None]):
+    """The number of the newest block of the chain whose nodes are among `steps`. None if no node has a recent one."""
+
+    network: Network = field(compare=False, repr=False)
+    steps: tuple[Step, ...] = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
 class HasDnsRecords(Question[bool]):
     """Whether a domain has records that a removal must withdraw."""
 
