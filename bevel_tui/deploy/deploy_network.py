@@ -39,7 +39,6 @@ from bevel_tui.deploy.run.network_records import (
     write_final_inventory,
     write_records,
 )
-from bevel_tui.deploy.run.returning_nodes import LostResults
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
@@ -98,10 +97,7 @@ async def _deploy(run: Run, ctx: RunContext) -> None:
     """Change the clusters as decided, or only check the network if there is nothing to change. Raises BevelError."""
     is_adoption = _is_adoption(run)
     _report_network_changes(run, ctx, is_adoption=is_adoption)
-    returning = ctx.schedule.returning
-    repairs = await rerun_jobs_after_volume_loss.find_repairs(
-        ctx, returning.lost if returning is not None else LostResults()
-    )
+    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx)
     changing_clusters = _find_changing_clusters(ctx, repairs) | set(run.proposal.revoking.values())
     is_changing = bool(changing_clusters or run.proposal.removals.steps)
     record = await evaluate(

@@ -116,7 +116,7 @@ def _choose_budget(ctx: RunContext, step: Step, *, starts_early: bool) -> float 
     if not step.managed or (isinstance(step, HandoffStep) and step.crossing == "import"):
         return None  # another operator may take any time
     budget = ctx.options.budget(step.kind)
-    if budget is not None:
+    if budget is not None and isinstance(step, ReleaseStep):
         budget += step.waits_up_to
     if budget is None or not isinstance(step, CheckStep) or not starts_early:
         return budget

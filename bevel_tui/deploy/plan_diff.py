@@ -22,7 +22,6 @@ from bevel_tui.deploy.install import rerun_jobs_after_volume_loss
 from bevel_tui.deploy.prepare import compare_deployment
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.helm.release_records import unpacked
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
@@ -35,6 +34,7 @@ from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, Fact, make_effect
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import get_metadata
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 
@@ -66,12 +66,8 @@ async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Deci
         return ()
     ref = ObjectRef("v1", "Secret", decision.records[-1].secret, step.namespace)
     try:
-        record = await ctx.access(step).client.get(ref)
-    except ApiError:
-        return ()
-    try:
-        release_data = unpacked(record or {})
-    except ValueError:
+        release_data = unpacked(await ctx.evaluate(lambda now: now.running.get(step.cluster, ref)) or {})
+    except (BevelError, ValueError):
         return ()
     differing_values = list(
         value_differences(release_data.get("config") or {}, (decision.form or decision.uncorrected or step).values, ctx)
@@ -221,7 +217,7 @@ async def _list_changes(ctx: RunContext) -> tuple[list[Change], list[Effect]]:
     remedies = {
         step: v.remedy for v in proposal.refusals if v.effect.action == "replace-release" for step in v.effect.steps
     }
-    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx, await rerun_jobs_after_volume_loss.find(ctx))
+    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx)
     for step in proposal.plan.steps:
         decision = ctx.decisions.get(step.id)
         if step.organization in refused_names:

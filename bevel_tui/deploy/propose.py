@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.chain_height import read_chain_height
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each, connect_some
@@ -15,6 +16,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import lease
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.dns.dns_cleanup import has_dns_records
+from bevel_tui.deploy.ledger_access import read_ledger_members
 from bevel_tui.deploy.losses.lost_volumes import read_newest_blocks
 from bevel_tui.deploy.run.backend_interface import BackendFactories
 from bevel_tui.kube.client import ApiError
@@ -26,6 +28,7 @@ from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.removal_order import cluster_of, removal_order
+from bevel_tui.plan.running.ledger_members import LedgerMembers
 from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
@@ -92,7 +95,13 @@ def list_readers(clusters: dict[str, Access], options: RunOptions, backends: Bac
         reach = backends.reach(question.network, options)
         return await has_dns_records(reach, question.step, question.gateway, clusters[question.step.cluster])
 
-    return {FormerCluster: connect, NewestBlocks: read_blocks, ChainHeight: read_height, HasDnsRecords: read_dns}
+    return {
+        FormerCluster: connect,
+        LedgerMembers: partial(read_ledger_members, clusters),
+        NewestBlocks: read_blocks,
+        ChainHeight: read_height,
+        HasDnsRecords: read_dns,
+    }
 
 
 async def make_partial_proposal(

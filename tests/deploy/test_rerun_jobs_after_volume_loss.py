@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.deploy.decide.decision import NOTHING
-from bevel_tui.deploy.install.rerun_jobs_after_volume_loss import find, find_repairs
+from bevel_tui.deploy.decide.lost_objects import find_lost_results, list_repairs
+from bevel_tui.plan.running.running import ObjectList, Running
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from tests.deploy.conftest import MemoryCluster
 
 SPACE = "carrier-net"
 PEER = ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer0", SPACE)
@@ -27,6 +27,16 @@ JOIN = ReleaseStep(
 )
 
 
+def make_proposal(step: ReleaseStep, job: str, claim: str, claimed: str) -> Any:
+    jobs = ({"metadata": {"name": job}, "status": {"completionTime": "2026-01-02T10:00:00Z"}},)
+    claims = ({"metadata": {"name": claim, "creationTimestamp": claimed}},)
+    answers = {
+        ObjectList("west", "batch/v1", "Job", SPACE): jobs,
+        ObjectList("west", "v1", "PersistentVolumeClaim", SPACE): claims,
+    }
+    return SimpleNamespace(plan=SimpleNamespace(steps=(step,)), running=Running("net", answers=answers))
+
+
 @pytest.mark.parametrize(
     ("claim", "claimed", "jobs"),
     [
@@ -35,52 +45,15 @@ JOIN = ReleaseStep(
         ("data-fabric-peernode-peer01-0", "2026-01-03T10:00:00Z", ()),
     ],
 )
-async def test_job_runs_again_if_its_volume_is_newer(claim: str, claimed: str, jobs: tuple[str, ...]) -> None:
-    cluster = MemoryCluster("west")
-    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "joinchannel-peer0-all", "namespace": SPACE}}
-    cluster.put({**job, "status": {"completionTime": "2026-01-02T10:00:00Z"}})
-    meta = {"name": claim, "namespace": SPACE, "creationTimestamp": claimed}
-    cluster.put({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta})
-    ctx: Any = SimpleNamespace(
-        plan=SimpleNamespace(steps=(JOIN,)),
-        decisions={JOIN.id: NOTHING},
-        clusters={"west": SimpleNamespace(client=cluster)},
-    )
-    found = await find(ctx)
+def test_job_runs_again_if_its_volume_is_newer(claim: str, claimed: str, jobs: tuple[str, ...]) -> None:
+    proposal = make_proposal(JOIN, "joinchannel-peer0-all", claim, claimed)
+    found = find_lost_results(proposal, {JOIN.id: NOTHING})
     assert found.jobs == ({JOIN.id: jobs} if jobs else {})
     assert found.emptied == ({("west", PEER)} if jobs else frozenset())
-    assert ctx.decisions[JOIN.id].ready == (not jobs), "its step must run"
+    assert list_repairs(proposal, {JOIN.id: NOTHING}, found).keys() == found.jobs.keys()
 
 
-async def test_hook_of_an_earlier_version_runs_again_too() -> None:
-    cluster = MemoryCluster("west")
-    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "anchorpeer-peer0-all", "namespace": SPACE}}
-    cluster.put({**job, "status": {"completionTime": "2026-01-02T10:00:00Z"}})
-    meta = {"name": "data-fabric-peernode-peer0-0", "namespace": SPACE, "creationTimestamp": "2026-01-03T10:00:00Z"}
-    cluster.put({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta})
+def test_hook_of_an_earlier_version_runs_again_too() -> None:
     step = replace(JOIN, earlier_hooks=(ObjectRef("batch/v1", "Job", "anchorpeer-peer0-all", SPACE),))
-    ctx: Any = SimpleNamespace(
-        plan=SimpleNamespace(steps=(step,)),
-        decisions={step.id: NOTHING},
-        clusters={"west": SimpleNamespace(client=cluster)},
-    )
-    assert (await find(ctx)).jobs == {step.id: ("anchorpeer-peer0-all",)}
-
-
-async def test_repeated_job_counts_as_a_repair() -> None:
-    cluster = MemoryCluster("west")
-    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "joinchannel-peer0-all", "namespace": SPACE}}
-    cluster.put({**job, "status": {"completionTime": "2026-01-02T10:00:00Z"}})
-    meta = {"name": "data-fabric-peernode-peer0-0", "namespace": SPACE, "creationTimestamp": "2026-01-03T10:00:00Z"}
-    cluster.put({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta})
-    access = SimpleNamespace(client=cluster)
-    ctx: Any = SimpleNamespace(
-        network=SimpleNamespace(platform=SimpleNamespace(type="fabric")),
-        plan=SimpleNamespace(steps=(JOIN,)),
-        decisions={JOIN.id: NOTHING},
-        clusters={"west": access},
-        access=lambda _: access,
-    )
-    assert await find_repairs(ctx, await find(ctx)) == {
-        "join": "Job joinchannel-peer0-all must run again because the volume that stored its result was lost"
-    }
+    proposal = make_proposal(step, "anchorpeer-peer0-all", "data-fabric-peernode-peer0-0", "2026-01-03T10:00:00Z")
+    assert find_lost_results(proposal, {step.id: NOTHING}).jobs == {step.id: ("anchorpeer-peer0-all",)}

@@ -92,3 +92,13 @@ class ZoneChange(Question[tuple[str, str] | Problem]):
     addresses: tuple[str, ...]
     other_networks: frozenset[str]
     step: DnsStep = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class ContainerLog(Question[tuple[str, ...]]):
+    """The last lines of a container's present run and of the one before. Empty if there are none."""
+
+    cluster: str
+    namespace: str
+    pod: str
+    container: str

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.volume_claims import has_existing_data
 from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
@@ -91,12 +90,7 @@ async def _install(
     access, changes = ctx.access(step), []
     if decision.repair is not None and decision.repair.uninstall:
         steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]
-        now = begin_observation(ctx.network, ctx.clusters)
-        changes.append(
-            await evaluate(
-                lambda running: gateway_users.describe_reinstallation(running, step, steps), now, ctx.clusters
-            )
-        )
+        changes.append(await ctx.evaluate(lambda now: gateway_users.describe_reinstallation(now.running, step, steps)))
     with loss_gate.issue_permit(changes).use(step.id, access.context, step.namespace):
         return await apply_release(ctx, step, decision, waiting, hook_timeout)
 

@@ -12,18 +12,21 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.node_roles import list_consensus_sets
 from bevel_tui.clusters.observe import evaluate
+from bevel_tui.deploy.decide.forgotten_ledgers import find_forgetful_nodes
+from bevel_tui.deploy.decide.questions import ContainerLog
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
-from bevel_tui.deploy.install.forgotten_ledgers import find_forgotten_ledgers
 from bevel_tui.deploy.losses import mounted_objects
 from bevel_tui.deploy.losses.derived_objects import create_derived_objects
 from bevel_tui.deploy.losses.lost_volumes import read_newest_blocks
 from bevel_tui.deploy.probe.check_step import choose_retry_time
-from bevel_tui.deploy.run.returning_nodes import ReturningValidators
+from bevel_tui.deploy.run.returning_nodes import ForgottenLedgers, ReturningValidators
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
+from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.decide import lost_volumes
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.registry import platform
@@ -37,6 +40,8 @@ from bevel_tui.records.steps import ReleaseStep
 _AGAIN = 2.0
 #: blocks that a node may be behind the others although it has the ledger
 _LAG = 3
+#: the number of log lines that are searched
+_LINES = 200
 _UNKNOWN = (
     "No node in the other clusters is reachable from this machine, so bevel-tui cannot determine whether they "
     "have the ledger. If they do, reconnect them soon, because the validators will create a new ledger."
@@ -47,10 +52,25 @@ async def find(ctx: RunContext) -> tuple[ReturningValidators | None, list[Effect
     """Find the nodes that return without their ledger, and the effect if they would begin a new one. Raises ApiError."""
     _accept_lost_keys(ctx)
     lost = await rerun_jobs_after_volume_loss.find(ctx)
-    forgotten, new_ledgers = await find_forgotten_ledgers(ctx, lost.emptied)
+    readers = {ContainerLog: partial(_read_log, ctx)}
+    forgetful, new_ledgers = await ctx.evaluate(lambda now: find_forgetful_nodes(now, lost.emptied), readers)
+    forgotten = None if forgetful is None else ForgottenLedgers(*forgetful)
     if forgotten is not None or lost.jobs:
         return ReturningValidators(0, (), {}, forgotten, lost), new_ledgers
     return await _order_validators(ctx), new_ledgers
+
+
+async def _read_log(ctx: RunContext, question: ContainerLog) -> tuple[str, ...]:
+    client, lines = ctx.clusters[question.cluster].client, list[str]()
+    for previous in (False, True):
+        try:
+            lines += await client.logs(
+                question.namespace, question.pod, question.container, previous=previous, tail=_LINES
+            )
+        except ApiError as error:
+            if error.status == 0:
+                raise
+    return tuple(lines)
 
 
 async def _order_validators(ctx: RunContext) -> ReturningValidators | None:

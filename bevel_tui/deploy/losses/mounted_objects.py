@@ -11,30 +11,22 @@ import base64
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.deploy.decide.lost_objects import find_deleted
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.exec_streams import CommandFailed
-from bevel_tui.plan.running.mounted_objects import MountedObject, find_mounted, list_necessary_keys
+from bevel_tui.plan.running.mounted_objects import MountedObject
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ReleaseStep
 
 
-async def find_deleted(access: Access, step: ReleaseStep) -> tuple[MountedObject, ...]:
-    """Return the deleted objects of a release's Jobs that running pods still have. Raises ApiError."""
-    produced = [product for product in step.produces if list_necessary_keys(product)]
-    missing = [product for product in produced if await access.client.get(product.ref) is None]
-    pods = await access.client.list("v1", "Pod", step.namespace) if missing else []
-    copies = [find_mounted(access.name, pods, product) for product in missing]
-    return tuple(copy for copy in copies if copy is not None)
-
-
 async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
     """Create the deleted objects of an installed release again. Raises ApiError, and BevelError if a pod does not allow
     it."""
     access = ctx.access(step)
-    for copy in await find_deleted(access, step):
+    for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)):
         ref, files = copy.ref, await _read_files(access, copy)
         if ref.kind == "Secret":
             files = {key: base64.b64encode(content) for key, content in files.items()}

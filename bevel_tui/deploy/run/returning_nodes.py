@@ -6,15 +6,8 @@ import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
-
-
-@dataclass(frozen=True, slots=True)
-class LostResults:
-    """The Jobs to repeat, by step, and the StatefulSets with new volumes, each with its cluster."""
-
-    jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    emptied: frozenset[tuple[str, ObjectRef]] = frozenset()
+from bevel_tui.deploy.decide.lost_objects import LostResults
+from bevel_tui.records.steps import ReleaseStep
 
 
 @dataclass(slots=True)

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.interfaces import Charts, Cluster, PlanLike
 from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.object_watches import Watcher
+from bevel_tui.clusters.observe import Readers, begin_observation, evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state import inventory
@@ -33,6 +35,8 @@ from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.producers import find_producer, list_private_keys
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import CheckStep, HandoffStep, ObjectRef, ReleaseStep, Step, StepNeed
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -195,6 +199,11 @@ class RunContext:
     handoffs: Handoffs = field(default_factory=Handoffs)
     logs: FailureLogs = field(default_factory=FailureLogs)
     dns: DnsKnowledge = field(default_factory=DnsKnowledge)
+
+    async def evaluate(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
+        """Return the result of a pure rule, for the proposal with what the clusters show now. Raises BevelError."""
+        fresh = begin_observation(self.network, self.clusters)
+        return await evaluate(lambda now: rule(replace(self.proposal, running=now)), fresh, self.clusters, readers)
 
     def access(self, step: Step) -> Access:
         """Return the cluster in which a step acts."""

@@ -23,6 +23,7 @@ from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.ownership import acting_in
 from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.ledger_members import find_listed_members
 from bevel_tui.plan.running.past import presume_defaults, presume_exposure, recall_past, resolve_recorded, settle_past
 from bevel_tui.plan.running.questions import ChainHeight
 from bevel_tui.plan.running.running import Running, apply_to_each
@@ -137,7 +138,12 @@ def _list_replaced(proposal: Proposal) -> list[Effect]:
 
 
 def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
-    effects = list_effects(past, proposal.network)
+    listed = None
+    if proposal.command.name == "deploy":
+        listed = find_listed_members(
+            proposal.running, past, proposal.network, replace(proposal.plan, steps=proposal.former_steps)
+        )
+    effects = list_effects(past, proposal.network, listed)
     if GENESIS in proposal.command.allowed:  # earlier versions could only change a rule of the ledger in this way
         effects = tuple(
             replace(each, kind="found", reason=_ALLOWED_LEDGER)

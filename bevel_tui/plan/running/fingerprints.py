@@ -40,11 +40,7 @@ def take_fingerprint(objects: Iterable[Object], steps: Iterable[Step], genesis: 
     private_entries: set[str] = set()
     for step in steps:
         # only the founding run has the steps for the genesis, and later runs must take the same fingerprint
-        if (
-            isinstance(step, KeysStep)
-            and not isinstance(step, PasswordsStep)
-            and not getattr(step, "is_for_genesis", False)
-        ):
+        if isinstance(step, KeysStep) and not isinstance(step, PasswordsStep) and not step.is_for_genesis:
             whole_objects.add(f"Secret/{step.name}")
         if isinstance(step, ReleaseStep):
             products = (product for product in step.produces if product.keep and not product.within)
