@@ -53,7 +53,7 @@ async def test_the_life_of_a_domain(server, updater):
     assert "A 203.0.113.10 AAAA 2001:db8::10 -> A 203.0.113.20" in foreseen.words
     with pytest.raises(UpdateError) as refused:
         await updater.foresee(DOMAIN, SECOND, "ours")
-    assert refused.value.code == "update-record-taken"
+    assert refused.value.problem.code == "update-record-taken"
     for name in (f"rpc.{DOMAIN}", f"peer0.org1.{DOMAIN}", DOMAIN):
         assert await answers(server, name) == {"203.0.113.10", "2001:db8::10"}
     assert (await updater.publish(DOMAIN, FIRST, "n1")).outcome == "unchanged"
@@ -76,8 +76,8 @@ async def test_what_others_made_is_never_overwritten(server, updater, real_dns):
     await updater.publish(DOMAIN, FIRST, "theirs")
     with pytest.raises(UpdateError) as refused:
         await updater.publish(DOMAIN, SECOND, "ours")
-    assert refused.value.code == "update-record-taken"
-    assert "network theirs" in refused.value.words
+    assert refused.value.problem.code == "update-record-taken"
+    assert "network theirs" in refused.value.problem.cause
     assert (await updater.publish(DOMAIN, FIRST, "ours")).outcome == "found", "right already, whoever made it"
     assert (await updater.withdraw(DOMAIN, "ours")).outcome == "left"
     # networks that share the gateway may follow its address, and the last one takes the records along
@@ -99,7 +99,7 @@ async def test_what_a_person_changed_is_left(server, updater, real_dns):
     assert (await dns.asyncquery.tcp(by_hand, "127.0.0.1", port=server.port, timeout=5)).rcode() == 0
     with pytest.raises(UpdateError) as refused:
         await updater.publish(DOMAIN, SECOND, "n1")
-    assert refused.value.code == "update-record-changed"
+    assert refused.value.problem.code == "update-record-changed"
     assert (await updater.withdraw(DOMAIN, "n1")).outcome == "left"
     assert "198.51.100.1" in await answers(server, f"rpc.{DOMAIN}")
 
@@ -109,7 +109,7 @@ async def test_a_record_without_our_mark_is_somebodys(real_dns):
     updater = Updater(Dialer(), server.where, Key("updater", "hmac-sha256", real_dns.key))
     with pytest.raises(UpdateError) as refused:
         await updater.publish(DOMAIN, FIRST, "n1")
-    assert refused.value.code == "update-record-taken"
+    assert refused.value.problem.code == "update-record-taken"
     assert await answers(server, f"rpc.{DOMAIN}") == {"198.51.100.7"}
 
 
@@ -161,9 +161,9 @@ async def test_keys_that_do_not_serve(real_dns, key, code):
     server = real_dns.bind({"example.test": ZONE})
     with pytest.raises(UpdateError) as refused:
         await Updater(Dialer(), server.where, key).publish(DOMAIN, FIRST, "n1")
-    assert refused.value.code == code
-    assert refused.value.remedy
-    assert key is None or key.secret not in refused.value.words + refused.value.remedy + repr(key)
+    assert refused.value.problem.code == code
+    assert refused.value.problem.remedy
+    assert key is None or key.secret not in refused.value.problem.cause + refused.value.problem.remedy + repr(key)
 
 
 async def test_servers_that_do_not_serve(real_dns):
@@ -172,7 +172,7 @@ async def test_servers_that_do_not_serve(real_dns):
     for where, code in ((server.where, "update-not-authoritative"), ("127.0.0.1:1", "update-server-silent")):
         with pytest.raises(UpdateError) as refused:
             await Updater(Dialer(), where, key, timeout=0.5).publish(DOMAIN, FIRST, "n1")
-        assert refused.value.code == code
+        assert refused.value.problem.code == code
 
 
 def test_a_mark_reads_what_it_wrote_and_nothing_else():

@@ -126,6 +126,11 @@ async def test_a_private_zone_counts_without_a_setting(cloud, domain, gateway, z
     assert await check(cloud.resolver(), domain) == {("ok", None)}
 
 
+async def test_clients_get_the_inner_view_of_a_split_horizon(cloud):
+    assert (await cloud.resolver().lookup("rpc.east.split.test")).addresses == (GATEWAY,)
+    assert (await cloud.resolver().lookup("rpc.open.corp.test")).source == "authorities"
+
+
 async def test_the_wait_caches_no_missing_host(cloud):
     domain = "late.corp.test"
     assert not (await look(cloud.resolver(), domain)).ready

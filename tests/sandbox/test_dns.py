@@ -117,6 +117,6 @@ async def test_dynamic_updates_are_taken_as_real_servers_take_them():
         assert server.addresses("rpc.east.test") == []
         with pytest.raises(UpdateError) as elsewhere:
             await updater.publish("west.test", second, "n1")
-        assert elsewhere.value.code == "update-not-authoritative"
+        assert elsewhere.value.problem.code == "update-not-authoritative"
     finally:
         await server.stop()

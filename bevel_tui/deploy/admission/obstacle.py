@@ -25,14 +25,6 @@ class Obstacle:
         """Whether the deployment is refused. Otherwise, it gets a warning."""
         return self.problem.severity == "error"
 
-    @property
-    def cause(self) -> str:
-        return self.problem.cause
-
-    @property
-    def remedy(self) -> str:
-        return self.problem.remedy
-
     def __str__(self) -> str:
         return f"{self.problem.cause} [{self.code}]. {self.problem.remedy}"
 

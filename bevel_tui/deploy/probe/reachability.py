@@ -24,7 +24,6 @@ from bevel_tui.platforms.common.pod_commands import nothing_sent
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS, Ready, check_cluster
 from bevel_tui.reachability.connection_probes import CONNECTIONS
-from bevel_tui.reachability.dns.checks import ONLY_INSIDE
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.updates import Key, Updater, UpdateResult
@@ -70,8 +69,8 @@ class LiveReach:
         self._owners: dict[str, tuple[str, str]] = {}
         #: whether a DNS step has waited for names; only a deployment starts pods without being asked
         self._is_deploying = False
-        #: an address for each host that only pods resolve
-        self._inside_addresses: dict[str, str] = {}
+        #: the address at which the checks have found each host; this machine may not resolve it
+        self._host_addresses: dict[str, str] = {}
 
     def _choose_resolver(self, access: Access) -> Resolver:
         if access.name not in self._resolvers:
@@ -290,8 +289,8 @@ class LiveReach:
         )
         try:
             async for result in results:
-                if result.code == ONLY_INSIDE:
-                    self._inside_addresses[result.target] = result.facts["addresses"].split()[0]
+                if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
+                    self._host_addresses[result.target] = result.facts["addresses"].split()[0]
                 yield result
         finally:
             if pods is not None:
@@ -355,8 +354,10 @@ class LiveReach:
         dialer = await read_dialer(access)
         via = endpoint.host
         if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
-            lookup = await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)
-            via = self._inside_addresses.get(endpoint.host) or next(iter(lookup.addresses), endpoint.host)
+            via = self._host_addresses.get(endpoint.host) or next(
+                iter((await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)).addresses),
+                endpoint.host,
+            )
         target = Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets)
         pem = (await read_ca_certificates(access, (endpoint,))).get(endpoint.id)
         token = (await read_tokens(access, (endpoint,))).get(endpoint.id)

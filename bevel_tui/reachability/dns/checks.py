@@ -121,14 +121,14 @@ class NameChecks:
             or not host.endswith(f".{domain}")
         ):
             return None
-        if not (await self.resolver.lookup(f"{PROBE_LABEL}.{domain}")).addresses:
+        if not (await self._ask_authorities(f"{PROBE_LABEL}.{domain}")).addresses:
             return None
         evidence.append(f"*.{domain} matches other names")
         if lookup.outcome == "nodata":
             return host
         name = host.partition(".")[2]
         while name != domain:
-            if (await self.resolver.lookup(name)).outcome != "nxdomain":
+            if (await self._ask_authorities(name)).outcome != "nxdomain":
                 return name
             name = name.partition(".")[2]
         return domain
@@ -193,22 +193,23 @@ class NameChecks:
         return await self.resolver.find_gateway_addresses(self.addresses)
 
     async def _look_up(self, host: str) -> Lookup:
-        """The answer that counts for a host. Without the gateway's addresses, any address is accepted."""
+        """The answer that counts for a host. Without the gateway's addresses, it is the one that this machine gets."""
         behind = await self._gateway_addresses()
 
         def is_right(lookup: Lookup) -> bool:
-            if not self.addresses or not lookup.addresses:
-                return bool(lookup.addresses)
-            return leads_there(lookup.addresses, lookup.chain, self.addresses, behind)
+            return bool(lookup.addresses) and leads_there(lookup.addresses, lookup.chain, self.addresses, behind)
 
-        return await self.resolver.lookup(host, accept=is_right, is_in_use=True)
+        return await self.resolver.lookup(host, accept=is_right if self.addresses else None, is_in_use=True)
+
+    async def _ask_authorities(self, name: str) -> Lookup:
+        return await self.resolver.lookup(name, accept=lambda _: True)
 
     async def _parent_wildcard_addresses(self) -> tuple[str, ...]:
         """The addresses of a random label beside the domain, which come from a wildcard in a parent domain."""
         parent = (self.domain or "").partition(".")[2]
         if "." not in parent:
             return ()
-        return (await self.resolver.lookup(f"{PROBE_LABEL}.{parent}")).addresses
+        return (await self._ask_authorities(f"{PROBE_LABEL}.{parent}")).addresses
 
     async def literal(self, endpoint: Endpoint) -> Verdict:
         """Whether an address in the ledger is still the gateway's."""

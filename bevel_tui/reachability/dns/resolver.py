@@ -90,13 +90,13 @@ class Resolver:
         self,
         name: str,
         *,
-        accept: Callable[[Lookup], bool] = lambda lookup: bool(lookup.addresses),
+        accept: Callable[[Lookup], bool] | None = None,
         is_in_use: bool = False,
         _depth: int = 0,
     ) -> Lookup:
         """Return the first answer that the caller accepts: of the hosts file, the public servers, a private zone, or pods.
 
-        If it accepts none, the result is that of the zone which this machine uses. `is_in_use`: others ask resolvers for the name
+        If it accepts none, or without `accept`, the result is that of the zone which this machine uses. `is_in_use`: others ask resolvers for the name
         anyway, so they may cache that it is missing. Failures of servers are outcomes, never exceptions.
         """
         for domain, address in self.domains.items():
@@ -106,13 +106,16 @@ class Resolver:
             return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
         public = await self._look_up_publicly(name, _depth)
         # while the public servers differ, a resolver may ask the one that lacks the name
-        if accept(public) or public.outcome == "disagree" or "." not in name:
+        if (accept is not None and accept(public)) or public.outcome == "disagree" or "." not in name:
             return public
+        accept = accept or has_addresses
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
         if private is not None and accept(private):
             return private
         if self.asks_system and (system := await look_up_in_system(name)) and accept(system):
             return system
+        if accept(public):
+            return public
         if (inside := await self._look_up_in_pods(public)) and accept(inside):
             return inside
         if private is None:
@@ -129,7 +132,9 @@ class Resolver:
         AWS tells the name of a load balancer minutes before it exists, so no resolver may cache that it is missing.
         """
         names = [address for address in addresses if not is_ip(address)]
-        lookups = await asyncio.gather(*(self.lookup(name, is_in_use=not is_aws_name(name)) for name in names))
+        lookups = await asyncio.gather(
+            *(self.lookup(name, accept=has_addresses, is_in_use=not is_aws_name(name)) for name in names)
+        )
         return tuple(address for lookup in lookups for address in lookup.addresses)
 
     async def _look_up_in_pods(self, public: Lookup) -> Lookup | None:
@@ -157,7 +162,9 @@ class Resolver:
         if lookup.outcome == "answer" and not lookup.addresses and lookup.chain:
             if depth >= _CHAIN:
                 return Lookup(name, zone, answers, "servfail", chain=lookup.chain)
-            target = await self.lookup(lookup.chain[-1], is_in_use=not is_aws_name(lookup.chain[-1]), _depth=depth + 1)
+            target = await self.lookup(
+                lookup.chain[-1], accept=has_addresses, is_in_use=not is_aws_name(lookup.chain[-1]), _depth=depth + 1
+            )
             return Lookup(
                 name,
                 zone,
@@ -331,6 +338,11 @@ class Resolver:
             if authoritative_resolvers
             else None
         )
+
+
+def has_addresses(lookup: Lookup) -> bool:
+    """For `Resolver.lookup`: accept any address, so that a private zone is asked only for a name that is not public."""
+    return bool(lookup.addresses)
 
 
 def _names_without_address(names: Sequence[str], servers: Sequence[Server]) -> tuple[str, ...]:

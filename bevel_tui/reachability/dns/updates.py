@@ -36,7 +36,6 @@ class UpdateError(ProblemError):
 
     def __init__(self, code: str, cause: str, remedy: str, *, passing: bool = False) -> None:
         super().__init__(Problem(cause, remedy, code=code, is_final=not passing))
-        self.code, self.words, self.remedy, self.passing = code, cause, remedy, passing  # transitional
 
     def __str__(self) -> str:
         return f"{self.problem.cause} [{self.problem.code}]"
