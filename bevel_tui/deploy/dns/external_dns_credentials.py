@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bevel_tui.clusters.observe import CachedCluster
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.gateways import external_dns
 from bevel_tui.platforms.common.step_ids import external_dns_id
@@ -45,12 +44,11 @@ async def find(ctx: RunContext) -> list[MissingCredentials]:
 
 async def _check_secret(ctx: RunContext, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
     access, namespace = ctx.access(step), str(step.namespace)
-    cluster = CachedCluster(access.client)
-    secret = await cluster.get(ObjectRef("v1", "Secret", name, namespace))
+    secret = await ctx.evaluate(lambda now: now.running.get(step.cluster, ObjectRef("v1", "Secret", name, namespace)))
     if secret is not None and (secret.get("data") or {}).get(key):
         return []
     command = advise_credentials(access.context, namespace, name, key, exists=secret is not None)
-    if await cluster.get(ObjectRef("v1", "Namespace", namespace)) is None:
+    if await ctx.evaluate(lambda now: now.running.namespace(step.cluster, namespace).manifest) is None:
         command = f"{kubectl(access.context)} create namespace {namespace} && {command}"
     problem = "does not exist" if secret is None else f"has no key {key}"
     cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"

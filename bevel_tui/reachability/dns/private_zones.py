@@ -42,6 +42,9 @@ async def look_up_privately(
     answer adds no harm.
     """
     name = public.name
+    resolvers = [resolver for resolver in resolvers if resolver not in public.zone.servers]
+    if not resolvers:
+        return None
     random_name = make_random_name(name.partition(".")[2])
     probes = await asyncio.gather(*(wire.ask(each, random_name, recursion=True, unchecked=True) for each in resolvers))
     # after the resolvers, so that a record that was created meanwhile is not taken for a private one
