@@ -1,4 +1,4 @@
-"""The permit for changes that cannot be undone. Only `deploy.decide.loss_gate` issues one.
+"""The permit for changes that cannot be undone. Only `plan.decide.loss_gate` issues one.
 
 The client and Helm's driver ask for it at the moment of the change, so a code path that forgets the gate fails and loses
 nothing. The permit in use is a context variable, because it must reach them through helpers that know nothing of it.

@@ -9,15 +9,15 @@ import pytest
 
 import bevel_tui
 from bevel_tui.clusters.connect_clusters import connect_client
-from bevel_tui.deploy.decide.loss_gate import issue_permit
-from bevel_tui.deploy.losses.irreversible_changes import describe_helm_rollback
 from bevel_tui.helm.driver import Operation
 from bevel_tui.helm.guarded_driver import require_permits
 from bevel_tui.kube.client import ref_of
 from bevel_tui.kube.permit import Permit
+from bevel_tui.plan.decide.loss_gate import issue_permit
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.watch.decide_repair import describe_helm_rollback
 
 PERMIT = Permit(frozenset({("create", "node"), ("uninstall", "node"), ("delete", "node"), ("uninstall", "kept")}))
 
