@@ -149,7 +149,12 @@ async def _run_deployment(preset: str, options: Deployment) -> int:
             network=None if options.sandbox else network,
         )
         if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
-            short_summary.write(results(colour=options.color), view, view.finished, (*onto_path(), *steps[:1]))
+            short_summary.write(
+                results(colour=options.color),
+                view,
+                view.finished,
+                (*onto_path(), *steps[: 2 if is_local(network) else 1]),
+            )
         else:
             write_summary(view, options.color, lines((*onto_path(), *steps)), is_short=options.output != "plain")
     return code

@@ -63,6 +63,8 @@ def write(
 ) -> None:
     """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(finished))
+    if addresses.entries and any(step.kind == "cluster" for step in view.steps.values()):
+        addresses.entries.insert(0, "only pods resolve these names; `bevel-tui contract` needs no DNS")
     changes, warnings = _Section("Changed", _list_changes(view)), _Section("Warnings", _list_warnings(view))
     sections = [
         _Section("Sandbox", _describe_simulation(view)),

@@ -249,8 +249,8 @@ def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[
     return replace(row, state=problem.status, answer=answer, checks=(problem, *row.checks))
 
 
-def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = ()) -> list[HostRow]:
-    """One row for more than three names of a cluster with the same problem, and for more than two without one.
+def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = (), most_alike: int = 3) -> list[HostRow]:
+    """One row for more than `most_alike` names of a cluster with the same problem, and for more than two without one.
 
     The rows of the clusters in `keep` stay as they are.
     """
@@ -261,7 +261,7 @@ def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = ()) -> list[Ho
     folded = []
     for group in groups.values():
         first = group[0]
-        if len(group) <= (3 if is_bad(first.state) else 2):
+        if len(group) <= (most_alike if is_bad(first.state) else 2):
             folded += group
             continue
         stages = tuple(find_worst_state(column, UNUSED) for column in zip(*(row.stages for row in group), strict=True))

@@ -196,7 +196,7 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """The selected row in words."""
     check = row.problem or (None if row.host else row.checks[0])
     if check is not None:
-        problem = replace(from_check(check), places=(), command="")
+        problem = replace(from_check(check), places=())
         return draw_problem(
             problem if is_bad(check.status) else replace(problem, severity="info"), canvas, evidence=False
         )

@@ -40,6 +40,7 @@ def after(
     `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run. With the
     `network`, commands name it in the place of its file, if that name is enough to find it.
     """
+    from bevel_tui.api.contracts import has_contracts
     from bevel_tui.clusters.local_networks import find_local_network, locate_kubeconfig
 
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
@@ -53,6 +54,8 @@ def after(
         options = f"{network.name}{kubeconfig_option}"
     steps = list(_after_deployment(finished, preset, flags, kubeconfig, records_missing, options))
     if local is not None:
+        if finished.exit_code == ExitCode.OK and network is not None and has_contracts(network):
+            steps.insert(1, NextStep("See how to deploy a contract", "bevel-tui contract deploy --help"))
         use_kubectl = f"export KUBECONFIG={quoted(locate_kubeconfig(local.name))}"
         steps += [NextStep("Use kubectl with the local clusters", use_kubectl)]
         if options:

@@ -117,7 +117,7 @@ class ReachabilityPanel(Lines):
         room = self.content_region.height - (4 if self.room >= _SIDE_BY_SIDE else 7)
         is_long = len(rows) + len({row.cluster for row in rows}) > room
         if is_long and not self.pattern and any(row.state == "failed" for row in rows):
-            return fold_rows(rows, keep=self._unfolded)
+            return fold_rows(rows, keep=self._unfolded, most_alike=max(3, room // 2))
         return rows
 
     @property
