@@ -9,7 +9,6 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import DENIED, JobFailed, delete_leftover_jobs, name_job, require_job_rights, run_job
-from bevel_tui.clusters.jobs import needed_rights as needed_rights  # noqa: PLC0414 - until its users import it from jobs
 from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network

@@ -14,7 +14,6 @@ from bevel_tui.records.argocd import application_of
 from bevel_tui.records.objects import Object, get_labels, get_metadata, get_spec, has_ready_condition
 from bevel_tui.records.shell import helm, kubectl, quoted
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
-from bevel_tui.watch.perform_repair import perform as perform  # noqa: PLC0414 - until api.act imports it there
 
 #: jq filter that removes the controller's labels and the selector, which the API server only accepts if it created it itself
 _JQ_FILTER = (
