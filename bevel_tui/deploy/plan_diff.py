@@ -66,7 +66,8 @@ async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Deci
         return ()
     ref = ObjectRef("v1", "Secret", decision.records[-1].secret, step.namespace)
     try:
-        release_data = unpacked(await ctx.evaluate(lambda now: now.running.get(step.cluster, ref)) or {})
+        record = await ctx.evaluate(lambda now: now.running.get(step.cluster, ref))
+        release_data = unpacked(record or {})
     except (BevelError, ValueError):
         return ()
     differing_values = list(

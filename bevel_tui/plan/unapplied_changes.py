@@ -21,6 +21,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past, grown_ports
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
+from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import p2p_range
@@ -49,9 +50,12 @@ READ_ONCE = {
 _LEDGER_SECTIONS = ("platform", "organizations", "vault")
 
 Steps = Mapping[str, Step]
+_Planner = Callable[[Network, Past | None], Plan]
 
 
-def list_unapplied_changes(past: Past, wanted: Network, effects: Sequence[Effect] = ()) -> Iterator[Effect]:
+def list_unapplied_changes(
+    past: Past, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
+) -> Iterator[Effect]:
     """Yield an effect for each change that would be lost. `effects` are those that other rules have found."""
     if any(effect.kind in ("found", "never") for effect in effects):
         return
@@ -67,11 +71,15 @@ def list_unapplied_changes(past: Past, wanted: Network, effects: Sequence[Effect
         return
     moved = {effect.name for effect in effects if effect.kind == "move"}
     judged_paths = {effect.path for effect in effects if effect.is_guarded}
-    yield from (effect for effect in _compare_plans(past, wanted, changes, moved) if effect.path not in judged_paths)
+    yield from (
+        effect for effect in _compare_plans(planner, past, wanted, changes, moved) if effect.path not in judged_paths
+    )
 
 
-def _compare_plans(past: Past, wanted: Network, changes: Sequence[ChangedField], moved: set[str]) -> Iterator[Effect]:
-    former_steps, steps = _plan_steps(past, past.deployed), _plan_steps(past, wanted)
+def _compare_plans(
+    planner: _Planner, past: Past, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
+) -> Iterator[Effect]:
+    former_steps, steps = _plan_steps(planner, past, past.deployed), _plan_steps(planner, past, wanted)
     if former_steps is None or steps is None:
         return
     running = [step for step in steps.values() if step.id in former_steps and step.managed]
@@ -81,7 +89,7 @@ def _compare_plans(past: Past, wanted: Network, changes: Sequence[ChangedField],
         is_read_once = change.key in READ_ONCE and not (change.is_entry and change.before is None)
         if not (is_read_once or may_lose) or _is_first_value(past, wanted, change):
             continue
-        undone = _plan_steps(past, undo_change(wanted, change))
+        undone = _plan_steps(planner, past, undo_change(wanted, change))
         if undone is None:
             continue
         reached = [step for step in running if step.id in undone and _differs(undone[step.id], step)]
@@ -96,12 +104,12 @@ def _compare_plans(past: Past, wanted: Network, changes: Sequence[ChangedField],
                 yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
-def _plan_steps(past: Past, network: Network | None) -> Steps | None:
+def _plan_steps(planner: _Planner, past: Past, network: Network | None) -> Steps | None:
     """The steps by id, or None for a network that cannot be planned."""
     if network is None or any(map(rules.is_refusal, rules.problems(network))):
         return None
     try:
-        return {step.id: step for step in build(network, past.after(network)).steps}
+        return {step.id: step for step in planner(network, past.after(network)).steps}
     except BevelError:
         return None
 

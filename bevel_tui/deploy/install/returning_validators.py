@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.node_roles import list_consensus_sets
-from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.observe import Readers, evaluate
 from bevel_tui.deploy.decide.forgotten_ledgers import find_forgetful_nodes
 from bevel_tui.deploy.decide.questions import ContainerLog
 from bevel_tui.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
@@ -52,7 +52,7 @@ async def find(ctx: RunContext) -> tuple[ReturningValidators | None, list[Effect
     """Find the nodes that return without their ledger, and the effect if they would begin a new one. Raises ApiError."""
     _accept_lost_keys(ctx)
     lost = await rerun_jobs_after_volume_loss.find(ctx)
-    readers = {ContainerLog: partial(_read_log, ctx)}
+    readers: Readers = {ContainerLog: partial(_read_log, ctx)}
     forgetful, new_ledgers = await ctx.evaluate(lambda now: find_forgetful_nodes(now, lost.emptied), readers)
     forgotten = None if forgetful is None else ForgottenLedgers(*forgetful)
     if forgotten is not None or lost.jobs:

@@ -50,7 +50,9 @@ def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> 
         return FoundingRecord(None)
     if not is_changing:
         state = _add_created(proposal, state, running)
-    changing_names = {each.organization for each in (*proposal.removals.early, *proposal.losses)}
+    changing_names = {step.organization for step in proposal.removals.early} | {
+        loss.organization for loss in proposal.losses
+    }
     keys = {
         name: each for name, each in _take_fingerprints(proposal, state, running).items() if name not in changing_names
     }

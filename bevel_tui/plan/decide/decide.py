@@ -51,13 +51,12 @@ def _share_clusters(proposal: Proposal) -> Proposal:
     """Give the gateways what all networks of their cluster need, or state why the networks cannot share it."""
     steps, command, name = proposal.plan.steps, proposal.command, proposal.network.name
     shared = proposal.shared.without(_list_releases(proposal.former_steps) - _list_releases(steps))
-    ports = proposal.new_state.ports if proposal.new_state is not None else {}
     try:
         if command.name == "deploy":
             shared_gateways.refuse_shared_domains(steps, shared)
-            shared_gateways.refuse_taken_ports(steps, ports, shared)
         joined = shared_gateways.join_shared_releases(steps, shared, name)
         if command.name == "deploy":
+            shared_gateways.refuse_taken_ports(steps, shared)
             shared_gateways.refuse_unenforced_ranges(steps, shared, name)
     except BevelError as conflict:
         # other commands change nothing that the networks share, and a backup must stay possible

@@ -115,7 +115,9 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     tried_steps = [
         s for s in list_added_steps(former_steps, recorded_steps) if set(acting_in(s)) <= running.clusters.keys()
     ]
-    return replace(proposal, removals=_find_removals(proposal, (*former_steps, *tried_steps)))
+    return replace(
+        proposal, tried_steps=tuple(tried_steps), removals=_find_removals(proposal, (*former_steps, *tried_steps))
+    )
 
 
 def _plan_applied(command: Command, past: Past) -> tuple[Step, ...]:
@@ -157,7 +159,7 @@ def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
         if loss.name == GENESIS
     )
     closed_past = past.with_exposure(_list_closing(proposal), "closed")
-    return (*effects, *list_unapplied_changes(closed_past, proposal.network, effects))
+    return (*effects, *list_unapplied_changes(closed_past, proposal.network, effects, proposal.command.planner))
 
 
 def _list_closing(proposal: Proposal) -> set[str]:

@@ -12,15 +12,18 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.loss_gate import Refusal
-from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
+from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import (
+    AddressStep,
+    ReleaseStep,
     Step,
 )
 
@@ -82,6 +85,8 @@ class Proposal:
     new_state: Past | None = None
     #: the steps of the last deployment
     former_steps: tuple[Step, ...] = ()
+    #: those that only an incomplete deployment of another preset has
+    tried_steps: tuple[Step, ...] = ()
     #: whether all ledger releases among them are deployed
     was_deployed: bool = False
     #: the ids of those whose result the clusters have
@@ -111,9 +116,19 @@ class Proposal:
 
     @property
     def all_steps(self) -> tuple[Step, ...]:
-        """The steps of the plan, and those of the last deployment that it lacks."""
-        planned_ids = {step.id for step in self.plan.steps}
-        return (*self.plan.steps, *(step for step in self.former_steps if step.id not in planned_ids))
+        """The steps of the plan, and those of earlier deployments that it lacks, such as the other gateway of a move."""
+        planned = {
+            release_id(s.cluster, str(s.namespace), s.release) for s in self.plan.steps if isinstance(s, ReleaseStep)
+        }
+        earlier = (*self.former_steps, *(step for step in self.tried_steps if step.id not in planned))
+        steps = (*self.plan.steps, *list_added_steps(self.plan.steps, earlier))
+        services = {step.service for step in self.plan.steps if isinstance(step, AddressStep)}
+        other_addresses = [
+            replace(step, id=f"{step.id}/former", needs=())
+            for step in earlier
+            if isinstance(step, AddressStep) and step.service not in services
+        ]
+        return tuple({step.id: step for step in (*steps, *other_addresses)}.values())
 
     @property
     def error(self) -> BevelError | None:

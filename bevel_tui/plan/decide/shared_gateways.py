@@ -206,25 +206,36 @@ def refuse_shared_domains(steps: Iterable[Step], shared: OtherNetworks) -> None:
         )
 
 
-def refuse_taken_ports(steps: Iterable[Step], ports: Mapping[tuple[str, str, str], int], shared: OtherNetworks) -> None:
-    """Check that no running network has got the `ports` of a stopped one at its gateway, as version 0.3 allowed.
+def refuse_taken_ports(steps: Iterable[Step], shared: OtherNetworks) -> None:
+    """Check that no other running network has one of the TCP ports at the same gateway. A port leads to one node.
 
     Raises BevelError(GATEWAY_SHARED).
     """
+    steps = tuple(steps)
     gateways = {step.cluster: step.service for step in steps if isinstance(step, AddressStep)}
+    endpoints = [
+        (step, endpoint)
+        for step in steps
+        if isinstance(step, ReleaseStep)
+        for endpoint in step.endpoints
+        if endpoint.exposed and endpoint.protocol == "tcp" and not endpoint.node_port
+    ]
     problems = [
-        f"cluster {cluster}: port {port} of {namespace}/{release} is routed to network {neighbour.network}"
-        for (cluster, namespace, release), port in ports.items()
-        for neighbour in shared.neighbours.get(cluster, ())
-        for step in neighbour.steps
-        if isinstance(step, AddressStep) and step.service == gateways.get(cluster) and port in step.ports
+        f"cluster {step.cluster}: port {endpoint.port} of {step.namespace}/{step.release} is routed to network {neighbour.network}"
+        for step, endpoint in endpoints
+        for neighbour in shared.neighbours.get(step.cluster, ())
+        for other in neighbour.steps
+        if isinstance(other, AddressStep)
+        and other.service == gateways.get(step.cluster)
+        and endpoint.port in other.ports
     ]
     if problems:
         raise BevelError(
             Code.GATEWAY_SHARED,
             "Another network uses the gateway ports under which this ledger knows its nodes. Nothing was changed.",
-            details=tuple(problems),
-            remedy="Only one of the two networks can run in that cluster. Remove the other one first; its data stays.",
+            details=tuple(dict.fromkeys(problems)),
+            remedy="For a new network, set another range in `gateway.p2p_ports`. If both ledgers exist, only one of them can run in "
+            "that cluster. Remove the other one first; its data stays.",
         )
 
 
