@@ -1,0 +1,223 @@
+"""Clusters as plain dictionaries, for laws about `decide`. Executing a proposal leaves what a complete run leaves."""
+
+from __future__ import annotations
+
+import base64
+import copy
+import functools
+import itertools
+
+from bevel_tui.clusters.state import inventory
+from bevel_tui.deploy.run.network_records import find_outdated_records
+from bevel_tui.deploy.running.founding_record import begin_record, end_record
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.proposal import Command, remember_plans
+from bevel_tui.plan.decide.removals import records_id
+from bevel_tui.plan.removal_order import cluster_of, step_object
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.cluster_identities import SYSTEM
+from bevel_tui.plan.running.ledger_members import LedgerMembers
+from bevel_tui.plan.running.questions import (
+    BundleReports,
+    ChainHeight,
+    FormerCluster,
+    ImportedBundles,
+    NewestBlocks,
+    ReleaseValues,
+)
+from bevel_tui.plan.running.running import NotObserved, ObjectList, ObservedCluster, OneObject, Releases, Running
+from bevel_tui.records.labels import DEFAULTS, HOME, NETWORK, RESTORED, network_labels
+from bevel_tui.records.objects import get_labels, ref_of
+from bevel_tui.records.release_revision import group_revisions
+from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
+
+_PLANNERS = functools.cache(lambda name, platform: remember_plans())
+_SERIALS = itertools.count()
+
+
+def _plan(network, past):
+    return _PLANNERS(network.name, network.platform.type)(network, past)
+
+
+def _make(ref, labels=None, **content):
+    metadata = {"name": ref.name, "namespace": ref.namespace, "labels": labels or {}}
+    return {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata, **content}
+
+
+def _record_of(step):
+    return ObjectRef("v1", "Secret", f"sh.helm.release.v1.{step.release}.v1", step.namespace)
+
+
+class World:
+    """`objects` are those of each cluster by its identity. A context leads to the cluster of its name, unless `ways` has it."""
+
+    def __init__(self):
+        self.objects = {}
+        self.ways = {}
+        #: the errors that come in place of answers, by (cluster's identity, kind)
+        self.failures = {}
+        #: the newest block that every node reports
+        self.height = 0
+
+    def copy(self):
+        other = copy.copy(self)
+        other.objects = {uid: dict(objects) for uid, objects in self.objects.items()}
+        other.ways, other.failures = dict(self.ways), dict(self.failures)
+        return other
+
+    def identify(self, context):
+        return self.ways.get(context, context)
+
+    def reach(self, context):
+        return self.objects.setdefault(self.identify(context), {})
+
+    def propose(self, network, name="deploy", **options):
+        command = Command(name, planner=_plan, **options)
+        return self.evaluate(lambda running: decide(network, running, command), network)
+
+    def evaluate(self, rule, network, clusters=None):
+        """The result of a rule, after it has got the answers that it asks for."""
+        used = {each.cluster for each in network.organizations}
+        clusters = dict(
+            clusters or {each.name: ObservedCluster(each.context) for each in network.clusters if each.name in used}
+        )
+        answers = _Answers(self, clusters)
+        while True:
+            try:
+                return rule(Running(network.name, dict(clusters), answers))
+            except NotObserved as missing:
+                for question in missing.questions:
+                    context = question.network.cluster(question.cluster).context
+                    clusters[question.cluster] = ObservedCluster(context, is_former=True)
+
+    def deploy(self, network, **options):
+        """Deploy the network unless that is refused, and return the proposal."""
+        proposal = self.propose(network, **options)
+        if proposal.error is None:
+            self._remove(proposal)
+            for step in proposal.plan.steps:
+                self._install(proposal, step)
+            self._store(proposal)
+        return proposal
+
+    def stop(self, network):
+        proposal = self.propose(network, "destroy")
+        proposal.enforce()
+        self._remove(proposal)
+        for cluster in proposal.running.clusters.values():
+            objects = self.reach(cluster.context)
+            kept = {f"stopped.{key}": text for key, text in objects.pop(inventory.ref(network.name))["data"].items()}
+            founding = objects[stored_records.founding_ref(network.name)]
+            objects[ref_of(founding)] = {**founding, "data": founding["data"] | kept}
+
+    def restore(self, network, source, context):
+        """Copy the records, keys and volumes of a network from the cluster with the identity `source`."""
+        records = {inventory.ref(network.name), stored_records.founding_ref(network.name)}
+        for ref, obj in self.objects[source].items():
+            if ref in records:
+                metadata = {**obj["metadata"], "annotations": {RESTORED: "2026-01-01T00:00:00Z"}}
+                self.reach(context)[ref] = {**obj, "metadata": metadata}
+            elif obj.get("data_of") == network.name:
+                self.reach(context)[ref] = obj
+
+    def forget(self, context, is_lost):
+        objects = self.reach(context)
+        for ref in [ref for ref in objects if is_lost(ref)]:
+            del objects[ref]
+
+    def forget_records(self, context):
+        self.forget(context, lambda ref: ref.namespace == HOME)
+
+    def list_changed_clusters(self, proposal):
+        """The clusters in which the proposal may install, uninstall or delete something."""
+        steps = {step.id: cluster_of(step) for step in (*proposal.all_steps, *proposal.removed)}
+        steps |= {records_id(name): name for name in proposal.running.clusters}
+        return {steps[step] for _, step in proposal.permit.grants if step in steps}
+
+    def _install(self, proposal, step):
+        if cluster_of(step) not in proposal.running.clusters:
+            return
+        objects, name = self.reach(proposal.running.clusters[cluster_of(step)].context), proposal.network.name
+        data = []
+        if isinstance(step, NamespaceStep):
+            data = [(ObjectRef("v1", "Namespace", step.namespace), ())]
+        elif isinstance(step, ReleaseStep):
+            labels = {"owner": "helm", "name": step.release, "version": "1", "status": "deployed"}
+            labels |= {NETWORK: proposal.shared.owner(step, name), DEFAULTS: "2026"}
+            objects[_record_of(step)] = _make(_record_of(step), labels, values=step.values)
+            data = [(product.ref, (*product.keys, *product.private)) for product in step.produces]
+            for item in step.expects:
+                if item.ref.kind == "StatefulSet":
+                    objects[item.ref] = _make(item.ref)
+                    data.append(
+                        (ObjectRef("v1", "PersistentVolumeClaim", f"data-{item.ref.name}-0", step.namespace), ())
+                    )
+        elif step_object(step) is not None:
+            data = [(step_object(step), ("key",))]
+        for ref, keys in data:
+            texts = {key: base64.b64encode(b'"%064d"' % next(_SERIALS)).decode() for key in keys}
+            owner = name if step.organization else None
+            objects.setdefault(ref, _make(ref, network_labels(name), data=texts, data_of=owner))
+
+    def _remove(self, proposal):
+        for step in proposal.removed:
+            objects = self.reach(proposal.running.clusters[cluster_of(step)].context)
+            if isinstance(step, ReleaseStep) and proposal.permit.allows("uninstall", step.id):
+                for ref in (_record_of(step), *(item.ref for item in step.expects if item.ref.kind == "StatefulSet")):
+                    objects.pop(ref, None)
+            if isinstance(step, NamespaceStep) and proposal.permit.allows("delete", step.id):
+                for ref in [ref for ref in objects if step.namespace in (ref.namespace, ref.name)]:
+                    del objects[ref]
+
+    def _store(self, proposal):
+        def list_records(running):
+            begun = begin_record(proposal, proposal.running, is_changing=True)
+            return find_outdated_records(proposal, end_record(proposal, begun, running, is_complete=True), None)
+
+        for name, documents in self.evaluate(list_records, proposal.network, proposal.running.clusters).items():
+            for document in documents:
+                document["data"].pop(stored_records.LEAVING_KEY, None)
+                self.reach(proposal.running.clusters[name].context)[ref_of(document)] = document
+
+
+class _Answers(dict):
+    """Answers that are looked up on first use, which spares the rounds of a real observation."""
+
+    def __init__(self, world, clusters):
+        self.world, self.clusters = world, clusters
+
+    def __contains__(self, question):
+        return not isinstance(question, FormerCluster)
+
+    def __missing__(self, question):
+        self[question] = self._find(question)
+        return self[question]
+
+    def _find(self, question):
+        if isinstance(question, ImportedBundles):
+            return BundleReports(frozenset(), {})
+        if isinstance(question, ChainHeight):
+            return self.world.height
+        if isinstance(question, LedgerMembers):
+            return None  # no node answers, so the records count
+        if isinstance(question, NewestBlocks):
+            return dict.fromkeys(question.nodes, self.world.height)
+        context = self.clusters[question.cluster].context
+        objects, uid = self.world.reach(context), self.world.identify(context)
+        match question:
+            case ReleaseValues(_, namespace, secret):
+                return objects[ObjectRef("v1", "Secret", secret, namespace)]["values"]
+            case Releases(_, namespace):
+                records = [obj for ref, obj in objects.items() if ref.namespace == namespace and "values" in obj]
+                return self.world.failures.get((uid, "Secret"), group_revisions(records))
+            case OneObject(_, ref):
+                found = {"metadata": {"uid": uid}} if ref == SYSTEM else objects.get(ref)
+                return self.world.failures.get((uid, ref.kind), found)
+            case ObjectList(_, _, kind, namespace, labels, fields):
+                found = [obj for ref, obj in objects.items() if ref.kind == kind and namespace in (None, ref.namespace)]
+                if fields:  # all Secrets but Helm's records
+                    found = [obj for obj in found if "values" not in obj]
+                if labels:
+                    found = [obj for obj in found if labels.partition("=")[0] in get_labels(obj)]
+                return self.world.failures.get((uid, kind), tuple(found))
+        raise AssertionError(question)
