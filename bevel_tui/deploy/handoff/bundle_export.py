@@ -14,11 +14,12 @@ from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import PlanLike
-from bevel_tui.clusters.observe import CachedCluster
+from bevel_tui.clusters.observe import evaluate_in
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
 from bevel_tui.deploy.backends import Backends
-from bevel_tui.deploy.compare.step_actions import inspect_objects
+from bevel_tui.deploy.decide.cluster_view import ClusterView
+from bevel_tui.deploy.decide.step_actions import inspect_objects
 from bevel_tui.deploy.dns.addresses import find_address
 from bevel_tui.deploy.install.handoff_step import source_object
 from bevel_tui.deploy.run.reachability_interface import Reach
@@ -66,10 +67,7 @@ async def make_bundle(
     options, parts = options or RunOptions(), parts or Backends()
     clusters = await connect_all(network, needed_material.clusters, options.kubeconfig, parts.connect)
     try:
-        observed_clusters = {name: CachedCluster(access.client) for name, access in clusters.items()}
-        ready_material = await _ClusterReader(plan, clusters, parts.reach(network, options), observed_clusters).found(
-            needed_material
-        )
+        ready_material = await _ClusterReader(plan, clusters, parts.reach(network, options)).found(needed_material)
     except ApiError as error:
         raise cluster_error(next(iter(clusters.values())).client, error) from None
     finally:
@@ -184,16 +182,18 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
     return receiver_names
 
 
+def _is_ready(cluster: ClusterView, step: ReleaseStep) -> bool:
+    records = cluster.records(str(step.namespace), step.release)
+    return bool(records) and records[-1].status == "deployed" and inspect_objects(cluster, step) == ("", True)
+
+
 class _ClusterReader:
     """Reads the state of this operator's clusters."""
 
-    def __init__(
-        self, plan: PlanLike, clusters: Mapping[str, Access], reach: Reach, observed: Mapping[str, CachedCluster]
-    ) -> None:
+    def __init__(self, plan: PlanLike, clusters: Mapping[str, Access], reach: Reach) -> None:
         self.plan = plan
         self.clusters = clusters
         self.reach = reach
-        self.observed = observed
 
     async def found(self, asked: _NeededMaterial) -> _ReadyMaterial:
         """Return all material that is ready. Raises ApiError, and BevelError for private data."""
@@ -223,18 +223,14 @@ class _ClusterReader:
 
     async def done(self, step: Step) -> bool:
         """Whether an own step is done, so that other operators can rely on it. Raises BevelError, ApiError."""
-        observed = self.observed[step.cluster]
+        client = self.clusters[step.cluster].client
         match step:
             case ReleaseStep():
-                records = await observed.records(str(step.namespace), step.release)
-                if not records or records[-1].status != "deployed":
-                    return False
-                damage, ready = await inspect_objects(observed, step)
-                return ready and not damage
+                return await evaluate_in(client, lambda now: _is_ready(ClusterView(now, client.context), step))
             case NamespaceStep():
-                return await observed.get(ObjectRef("v1", "Namespace", str(step.namespace))) is not None
+                return await client.get(ObjectRef("v1", "Namespace", str(step.namespace))) is not None
             case SecretStep() | KeysStep():
-                return await observed.get(ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
+                return await client.get(ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
             case AddressStep():
                 return bool(await self._read_addresses(step))
             case DnsStep():
@@ -242,7 +238,7 @@ class _ClusterReader:
         return True
 
     async def _read_addresses(self, step: AddressStep) -> tuple[str, ...]:
-        service = await read_gateway_service(self.observed[step.cluster].get, step)
+        service = await read_gateway_service(self.clusters[step.cluster].client.get, step)
         return () if service is None else balancer_addresses(service)
 
     async def _is_domain_ready(self, step: DnsStep) -> bool:
