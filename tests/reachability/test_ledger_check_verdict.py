@@ -64,4 +64,4 @@ def test_nothing_is_said_where_no_node_was_asked() -> None:
 
 def test_the_line_says_why_no_transaction_was_sent() -> None:
     none = CheckResult(id=TRANSACTION, cluster="east", target="trade", status="skipped", summary="none: no chaincode")
-    assert line(result("protocol"), none)[1].endswith(", none: no chaincode")
+    assert line(result("protocol"), none)[1].endswith("; none: no chaincode")

@@ -249,13 +249,22 @@ def _search_cause(
                 and (candidate.code in LAST_RESORT) == is_last
                 and not _has_cause(candidate.id, finding.id, causes)
                 and _can_explain(candidate, finding)
-                and not (candidate.facts.is_guess and has_silent_gateway(needs.snapshot, finding))
+                and not (candidate.facts.is_guess and _rules_out_guesses(needs.snapshot, finding))
                 and not is_noise_for(needs, candidate, finding)
             ):
                 return candidate
         if far < _FAR:
             queue.extend((further, far + 1) for further in needs.of(thing))
     return None
+
+
+def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
+    """Whether all hosts of the gateway fail alike, or the gateway serves others and this one has a wrong certificate."""
+    has_wrong_certificate = finding.facts.check_code in {"tls-wrong-name", "tls-other-ca", "tls-expired"}
+    serves_others = any(
+        (c.id, c.status, c.cluster) == ("tls-handshake", "ok", finding.cluster) for c in snapshot.checks
+    )
+    return has_silent_gateway(snapshot, finding) or (has_wrong_certificate and serves_others)
 
 
 def _can_explain(candidate: Finding, finding: Finding) -> bool:

@@ -99,7 +99,7 @@ def _judge_paths(
             return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
         return replace(health, answer="no", reason=reason)
     if doubts := [verdict.reason for _, verdict in services if verdict.answer == "unknown"]:
-        reasons = (doubts[0], describe_cuts(cuts)) if cuts else doubts[:1]
+        reasons = (doubts[0], _describe_fault(health)) if cuts or links else doubts[:1]
         return replace(health, answer="unknown", reason="; ".join(reasons))
     return replace(health, reason=_describe_restriction(health))
 
@@ -145,17 +145,21 @@ def _describe_restriction(health: Health) -> str:
     """What follows "takes transactions, but". Empty if nothing is wrong."""
     if health.blocked:
         return f"not from {join_names(health.blocked)}: {health.organizations[health.blocked[0]].reason}"
-    if health.cuts:
-        return describe_cuts(health.cuts)
-    if down := [state for state in health.nodes if state.state == "down"]:
-        return describe_failures(down)
-    if health.broken_links:
-        return health.broken_links[0].reason
+    if health.cuts or health.broken_links:
+        return _describe_fault(health)
     for name, verdict in health.organizations.items():
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
         if verdict.answer == "unknown" and is_ours:
             return f"perhaps not from {name}: {verdict.reason}"
     return ""
+
+
+def _describe_fault(health: Health) -> str:
+    """The cuts, or else the broken links that are nearest to the ledger."""
+    if health.cuts:
+        return describe_cuts(health.cuts)
+    down = [state for state in health.nodes if state.state == "down"]
+    return describe_failures(down) if down else health.broken_links[0].reason
 
 
 def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:

@@ -122,6 +122,8 @@ class ServiceJudge:
         # the ledger may not count on these yet, as after a failed join
         if absent := [state for state in unknown if state.state == "absent"]:
             return Verdict("unknown", f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed")
+        if unknown and service.channel and all(state.is_working and state.answers for state in unknown):
+            return Verdict("unknown", f"{name_nodes(unknown)} reported nothing about channel {service.channel}")
         return Verdict("unknown", describe_unasked(unknown) if unknown else otherwise)
 
     def _judge_consensus(self, service: Service) -> Verdict:
