@@ -14,7 +14,6 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from bevel_tui.clusters.cached_cluster import CachedCluster
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
@@ -45,8 +44,6 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, STOPPED
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS
 from bevel_tui.records.steps import ObjectRef
-
-__all__ = ["CachedCluster"]
 
 T = TypeVar("T")
 #: by the type of a question, the function that answers it. It may raise BevelError and ApiError

@@ -1,1 +1,1 @@
-"""Comparison of the plan with the clusters. It only reads, so `plan --diff` and `deploy` get the same answer."""
+"""Observation of the steps of a plan, and the repair of manual changes before Helm applies a release."""

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from bevel_tui.clusters.volume_claims import has_existing_data
 from bevel_tui.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.deploy.install.apply_release import apply_release
 from bevel_tui.deploy.install.node_turns import wait_for_turn
@@ -85,7 +84,7 @@ async def _install(
     await wait_for_deleted_objects(ctx, step, waiting, repaired=decision.action == "repair")
     if decision.action == "install":
         ctx.effects.created.add(step.id)
-        if await has_existing_data(ctx.access(step).client, step):
+        if await ctx.evaluate(lambda now: now.running.has_data(step)):
             ctx.effects.inherited.add(step.id)
     access, changes = ctx.access(step), []
     if decision.repair is not None and decision.repair.uninstall:

@@ -1,1 +1,1 @@
-"""Protection of keys and ledgers that are lost or incomplete. It runs before the first change."""
+"""Recovery of what a network has lost: objects that can be made again, and the nodes that still have the ledger."""

@@ -27,7 +27,6 @@ from bevel_tui.clusters.observe import begin_observation, evaluate, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
-from bevel_tui.clusters.volume_claims import claims_of
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.deploy.confirm import confirm_proposal
 from bevel_tui.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
@@ -55,7 +54,7 @@ from bevel_tui.plan.removal_order import (
     removal_order,
     step_object,
 )
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, apply_to_each
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
@@ -293,6 +292,8 @@ class Removal:
                 self.run.progress.codes.add(Code.ACCESS_DENIED)
             retry_remedy = "Run the same command again. It skips objects that have already been removed."
             return Result("failed", describe_error(access.context, error), remedy_for(error, retry_remedy))
+        except (Forbidden, NoAnswer) as error:
+            return Result("failed", error.message, error.remedy, code=str(error.code))
 
     async def _remove_by_kind(self, step: Step, access: Access) -> Result:
         if isinstance(step, ReleaseStep):
@@ -394,7 +395,8 @@ class Removal:
     async def _delete_data(self, step: ReleaseStep, access: Access) -> bool:
         """Delete the volumes of the release's StatefulSets and all objects that its pods created."""
         has_changed = False
-        for claim in await claims_of(access.client, step):
+        fresh = begin_observation(self.run.network, self.run.clusters)
+        for claim in await evaluate(lambda now: now.claims_of(step), fresh, self.run.clusters):
             has_changed = await access.client.delete(claim) or has_changed
             self._deleted_claims.add((step.cluster, claim))
         for product in step.produces:

@@ -1,1 +1,1 @@
-"""What runs, read from the clusters: the rules judge these facts, and not what an earlier run was asked to do."""
+"""What a run stores about the network before and after its changes, so that later decisions judge what happened."""
