@@ -196,7 +196,7 @@ class BevelApp(OrderedKeys[int]):
         fields = list(self.screen.query("Input")) or self.screen.focus_chain[:1]
         if self.focused is None and fields:
             self.screen.set_focus(fields[-1])
-        self.simulate_key(key)
+        self.call_later(self.simulate_key, key)  # a key that the dialog itself has sent would not bubble past it
 
     def return_to(self, screen: Screen[Any]) -> None:
         """Close the screens above this one."""

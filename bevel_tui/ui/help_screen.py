@@ -39,6 +39,11 @@ _GROUPS: dict[str, str] = {
     "Everywhere": "back filter go help jump palette leave quit",
 }
 _TITLES = {name: title for title, names in _GROUPS.items() for name in names.split()}
+_SIGNS: list[Line] = [
+    (("  ✓ ", "green"), ("works   ", ""), ("! ", "yellow"), ("warning   ", ""), ("✗ ", "bold red"), ("failed", "")),
+    (("  nodes: ", ""), ("○ ", "dim"), ("planned  ", ""), ("◐ ", "cyan"), ("starting  ", ""), ("● ", "green"), ("ready", "")),
+    (("  ┄┄ ", "dim"), ("a link that was not tested", "")),
+]  # fmt: skip
 
 
 class KeyRow(NamedTuple):
@@ -93,7 +98,7 @@ class HelpScreen(ModalScreen[None]):
         box = self.query_one("#help")
         box.styles.width = self._choose_width()
         box.border_title = f"Help: {self._heading}" if self._heading else "Help"
-        box.border_subtitle = link_keys(("n", "Show the names for your keymap"), ("escape", "Close"))
+        box.border_subtitle = link_keys(("n", "Names for the settings file"), ("escape", "Close"))
 
     def _choose_width(self) -> int:
         room = self.app.size.width * 96 // 100
@@ -104,6 +109,7 @@ class HelpScreen(ModalScreen[None]):
         has_two_columns = width > _NARROW
         canvas = Canvas(width // 2 - 2 if has_two_columns else width)
         blocks = [self._draw_group(title, rows, canvas) for title, rows in self._groups.items()]
+        blocks.append([(("Signs", "bold"),), *_SIGNS, ()])
         left: list[Line] = []
         right: list[Line] = []
         for block in blocks:

@@ -7,7 +7,6 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
-from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -19,8 +18,9 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.node_rows import NodeRow, list_node_rows
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import overview
-from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style, word
+from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.verdict import Headline, make_headline, name_cause
 
 #: codes of the findings that a renewal ends
 RENEWABLE = frozenset({"TLS-EXPIRING", "TLS-EXPIRED"})
@@ -28,13 +28,10 @@ RENEWABLE = frozenset({"TLS-EXPIRING", "TLS-EXPIRED"})
 
 @dataclass(frozen=True, slots=True)
 class NetworkSummary:
-    """`answer` says whether the ledger takes transactions. `health` counts the ready nodes.
-    `attention` is the most urgent problem; empty if there is none."""
+    """`attention` is the most urgent problem; empty if there is none."""
 
     facts: NetworkFacts
-    state: str
-    answer: str
-    health: str
+    headline: Headline
     attention: str
     details: str
     drawing: Drawing
@@ -64,7 +61,7 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
     problems = [
         finding for finding in diagnosis.roots if finding.severity != "info" and finding.cluster in facts.clusters
     ]
-    attention = get_short_cause(problems[0]) if problems else next((row.note for row in rows.clusters if row.note), "")
+    attention = name_cause(problems[0]) if problems else next((row.note for row in rows.clusters if row.note), "")
     certificates = expiry(snapshot).certificates if problems and problems[0].code in RENEWABLE else ()
     if certificates:
         attention = f"certificates: {remaining(certificates[0].left)}"
@@ -74,22 +71,19 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
         attention = "open to strangers"
     heights = [figures.height for figures in snapshot.ledgers if figures.height is not None]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
-    health = f"{sum(node.state == 'ok' for node in nodes)}/{len(nodes)} nodes" if nodes else word(rows.state)
-    ready = f"{health} ready" if nodes and not rows.stopped else ""
-    details = (title, few(list(facts.clusters)), ready, f"block {max(heights)}" if heights else "")
-    answer = next((line.summary for line in list_ledger_lines(snapshot)), "")
-    if rows.stopped or not answer:
-        answer = word("stopped") if rows.stopped else ready or health
+    ready = (
+        f"{sum(node.state == 'ok' for node in nodes)}/{len(nodes)} nodes ready" if nodes and not rows.stopped else ""
+    )
+    details = (title, few(list(facts.clusters)), ready, f"block {max(heights):,}" if heights else "")
+    headline = Headline("unknown", "its state is not known")
+    for line in list_ledger_lines(snapshot):
+        has_errors = any(problem.severity == "error" for problem in problems)
+        headline = make_headline(line, has_errors=has_errors, is_stopped=bool(rows.stopped))
     if rows.stopped:
-        health, attention = (
-            word("stopped"),
-            attention or "The ledger data is kept. Enter resumes the network, or purges it.",
-        )
+        attention = attention or "Enter resumes the network, or purges it."
     return NetworkSummary(
         facts,
-        rows.state,
-        answer,
-        health,
+        headline,
         attention,
         " · ".join(filter(None, details)),
         drawing,

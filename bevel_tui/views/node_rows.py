@@ -109,7 +109,7 @@ def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState 
     if state is not None and state.silent_programs:
         return Condition("failed", "no answer", f"its pod runs, but {state.silent_programs[0]} does not answer")
     if state is None or state.state == "unseen":
-        return Condition(drawn_state, "pod ready" if drawn_state == "ok" else "unknown")
+        return Condition(drawn_state, "running" if drawn_state == "ok" else "unknown")
     if state.state != "ready":
         return Condition("waiting" if drawn_state == "ok" else drawn_state, _describe_pods(pods))
     broken = next((link for link in health.broken_links if link.state.node == state.node), None)
@@ -120,7 +120,11 @@ def _judge_condition(drawn_state: str, pods: Sequence[Object], state: NodeState 
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
-    return Condition("ok", "answers") if state.is_working else Condition("ok", "pod ready", "its program was not asked")
+    return (
+        Condition("ok", "healthy", "its program answers")
+        if state.is_working
+        else Condition("ok", "running", "its program was not asked")
+    )
 
 
 def _describe_pods(pods: Sequence[Object]) -> str:

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.state_labels import Line, glyph, style
 
 
@@ -67,7 +67,7 @@ def describe_object(snapshot: Snapshot, subject: Subject) -> list[Line]:
     objects = [] if observed_object is None or subject.kind == "Pod" else [(subject.kind, observed_object)]
     objects += [("Pod", pod) for pod in find_pods(snapshot, subject)]
     lines = [line for kind, obj in objects for line in _state_lines(kind, obj)]
-    events = _event_lines(cluster, subject, find_pods(snapshot, subject))
+    events = list_events(snapshot, subject)
     return [*lines, (("Events", "bold"),), *events] if events else [*lines, (("No events.", "dim"),)]
 
 
@@ -112,7 +112,11 @@ def _state_lines(kind: str, obj: Object) -> Iterator[Line]:
     yield ()
 
 
-def _event_lines(cluster: ClusterSnapshot, subject: Subject, pods: list[Object]) -> list[Line]:
+def list_events(snapshot: Snapshot, subject: Subject) -> list[Line]:
+    """The events of an object and its pods, newest first. The lines are neither wrapped nor cleaned."""
+    cluster, pods = snapshot.cluster(subject.cluster), find_pods(snapshot, subject)
+    if cluster is None:
+        return []
     names = {(subject.kind, subject.name), *(("Pod", _namespace_and_name(pod)[1]) for pod in pods)}
     dated_lines = []
     for event in cluster.of("Event"):

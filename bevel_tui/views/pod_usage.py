@@ -12,9 +12,9 @@ from bevel_tui.records.quantities import quantity
 #: the samples in a chart
 _SAMPLES = 4
 #: higher bars would touch those of the row above
-_BARS = "▁▂▃▄▅"
+_BARS = "▁▂▃▄"
 #: below this peak, a chart stays low: the noise of an idle node is no load
-_QUIET_MILLICORES = 250.0
+_QUIET_MILLICORES = 500.0
 
 
 class Usage(NamedTuple):
@@ -47,7 +47,7 @@ class UsageHistory:
 
 
 def format_cpu(millicores: Sequence[float]) -> str:
-    """A chart of the samples and the latest one, such as ``▁▂▅  310m``."""
+    """A chart of the samples and the latest one, such as ``▁▂▄  310m``."""
     peak = max(_QUIET_MILLICORES, *millicores)
     chart = "".join(_BARS[min(len(_BARS) - 1, int(len(_BARS) * sample / peak))] for sample in millicores)
     return f"{chart:>{_SAMPLES}} {millicores[-1]:4.0f}m"

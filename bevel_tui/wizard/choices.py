@@ -63,10 +63,10 @@ def describe_trials(platform: str, version: str) -> tuple[bool, str]:
 
     tried = TRIED_VERSIONS.get(platform, ())
     if not tried:
-        return False, "bevel-tui has deployed this ledger only to simulated clusters"
+        return False, "Tried only on simulated clusters"
     if version in tried:
-        return True, f"Version {version} has run on real nodes"
-    return False, f"Version {tried[-1]} has run on real nodes; {version} has not"
+        return True, "Tried on real nodes"
+    return False, f"Tried on real nodes as {tried[-1]}, not as {version}"
 
 
 @cache
@@ -148,7 +148,7 @@ WAYS: dict[str, Way] = {
         "a network that bevel-tui has deployed or adopted", "bevel-tui dashboard",
     ),
     "adopt": Way(
-        _RUNNING, "Adopt one", "Deployed with Helm, Flux or Ansible",
+        _RUNNING, "Adopt from another tool", "Deployed with Helm, Flux or Ansible",
         ("bevel-tui looks for Bevel's releases in your clusters.", "It describes them as a preset, and changes nothing.", "Review the preset, and save it."),
         "the right to read the releases", "bevel-tui adopt",
     ),

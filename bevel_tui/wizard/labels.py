@@ -36,20 +36,18 @@ _QUESTIONS: Mapping[str, str] = {
     "~.names": "Which host names do the nodes get?",
     "~.reach": "Who may connect from outside?",
     "~.keys": "Where are the keys stored?",
-    "~.images": "Does the image registry need a login?",
-    "~.monitoring": "Do you use Prometheus?",
     "~.charts": "Where do the ledger's charts come from?",
     "~.gateway-charts": "Where does the gateway's chart come from?",
     "dns.mode": "Who creates the DNS records?",
     "pods.size": "How large are the nodes?",
-    "platform.consensus": "How do the validators agree?",
+    "platform.consensus": "Which consensus protocol?",
     "platform.state_database": "Which database do the peers use?",
 }
 
 _LABELS: Mapping[str, Mapping[str, Label]] = {
     "~.names": {
         "domain": Label("Names in your domain", "For networks that last. Needs DNS records"),
-        "address": Label("Names from the address", "For trials. Needs no domain and no records"),
+        "address": Label("Names from the IP", "For trials. Needs no domain and no records"),
     },
     "~.reach": {
         "token": Label("Clients with a token", "JSON-RPC needs TLS and a token. Recommended"),
@@ -66,11 +64,11 @@ _LABELS: Mapping[str, Mapping[str, Label]] = {
         "vault": Label("Also in Vault", "You enter the address of your HashiCorp Vault"),
     },
     "~.images": {
-        "public": Label("No", "Pods pull public images"),
+        "public": Label("No"),
         "private": Label("Yes", "Pods log in with a pull secret"),
     },
     "~.monitoring": {
-        "none": Label("No", "bevel-tui creates no objects for it"),
+        "none": Label("No"),
         "prometheus": Label("Yes", "Adds targets, alerts and a Grafana dashboard"),
     },
     "~.charts": {"default": Label("Bevel 1.3.0", "Downloaded, and checked by digest"), **_CHART_SOURCES},

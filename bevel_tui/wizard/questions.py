@@ -267,7 +267,7 @@ def _monitoring(draft: Draft) -> tuple[Group, ...]:
     charts = record_of(draft.platform).planner().behaviours
     if not any(chart.endswith("monitoring") for chart in charts):
         return ()
-    fields = [_new_switch("monitoring", "Monitoring")]
+    fields = [_new_switch("monitoring", "Prometheus")]
     if draft.get((SWITCH, "monitoring")) == "prometheus":
         fields.append(replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus"))
     return (Group("", tuple(fields)),)

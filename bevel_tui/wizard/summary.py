@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.wizard.answers import SWITCH, Draft
-from bevel_tui.wizard.choices import name_gateway
+from bevel_tui.wizard.choices import describe_trials, name_gateway
+from bevel_tui.wizard.fields import field
 
 _ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}
 _DNS = {
@@ -31,6 +32,12 @@ def summarize_section(draft: Draft, section: str) -> str:
             text = ", ".join(_list_options(draft))
             return text if text.startswith(("external-dns", "bevel-tui")) else text[:1].upper() + text[1:]
     return ""
+
+
+def judge_version(draft: Draft) -> tuple[bool, str]:
+    """Whether the chosen version of the ledger has run on real nodes, and a sentence about that."""
+    path = ("platform", "version")
+    return describe_trials(draft.platform, str(draft.get(path) or field(path, draft.platform).default or ""))
 
 
 def _list_options(draft: Draft) -> list[str]:

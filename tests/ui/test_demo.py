@@ -21,22 +21,23 @@ RECORDING = pictures.FOLDER / "demo" / "recording.svg"
 async def test_the_demo_deploys_breaks_and_heals_a_network():
     app, frames = build_app(parse(PRESET)), []
 
-    async def see(*texts):
+    async def see(*texts, is_recorded=True):
         deadline = time.monotonic() + 200
         while not all(text in picture(app) for text in texts):
             assert time.monotonic() < deadline, picture(app)
             await asyncio.sleep(0.5)
         keep_picture(app, f"demo-{len(frames)}")
-        frames.append(draw_picture(app, "bevel-tui demo"))
+        if is_recorded:
+            frames.append(draw_picture(app, "bevel-tui demo"))
 
-    async with running(app, (100, 30)) as pilot:
-        await see("Demo 1/5", "2 of 2 selected", "● ready")
+    async with running(app, (120, 34)) as pilot:
+        await see("Demo 1/5", "2 of 2 selected", "permissions")
         await pilot.press("ctrl+n", "ctrl+n")
-        await see("Demo 1/5", "● Install HAProxy Ingress")
+        await see("Demo 1/5", "● HAProxy Ingress")
         await pilot.press("ctrl+r")
         await see("Demo 1/5", "Ready to deploy")
         await pilot.press("ctrl+n")
-        await see("Demo 2/5", "simulated", "◐")
+        await see("Demo 2/5", "Gateway", "◐")
         await pilot.press("ctrl+c")
         await pilot.pause()
         assert "keep nothing" in picture(app)
@@ -46,9 +47,9 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
         await see("Demo 3/5", "takes no transactions", "Findings (1)")
         assert "firewall" not in picture(app)
         await pilot.press("1", "enter")
-        await see("Demo 4/5", "NET-PARTITION")
+        await see("Demo 4/5", "NET-PARTITION", is_recorded=False)  # its command has a path of this machine
         await pilot.press("ctrl+n")
-        await see("Demo 5/5", "✓ takes transactions", "No problems")
+        await see("Demo 5/5", "✓ HEALTHY", "No problems")
         await pilot.press("q")
     assert app.return_value == 0
     if os.environ.get("BEVEL_TUI_RECORD"):

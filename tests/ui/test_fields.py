@@ -82,7 +82,7 @@ async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> N
     async with running(app, (80, 24)) as pilot:
         app.push_screen(screen_of("services", setup))
         await settle(pilot)
-        await one_by_one(pilot, (*["down"] * 11, "up", "right"))
+        await one_by_one(pilot, (*["down"] * 10, "up", "right"))
         assert setup.draft.get(("~", "monitoring")) == "prometheus"
         assert setup.draft.get(("dns", "mode")) is None
 

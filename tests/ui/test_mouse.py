@@ -31,9 +31,9 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
         for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
             await click(pilot, box)
         assert (here(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
-        for text in (next_step, "○ Hyperledger Fabric", next_step, "Names from the address", next_step):
+        for text in (next_step, "○ Hyperledger Fabric", next_step, "Names from the IP", next_step):
             await click(pilot, text)
-        for text in ("+ Add", "+ Add", "- Remove", "○ rome", next_step, "For a trial", next_step, next_step):
+        for text in ("a Add", "a Add", "d Remove", "○ rome", next_step, "For a trial", next_step, next_step):
             await click(pilot, text)
         await click(pilot, "Save the preset, then deploy")
         await click(pilot, "enter Save")
@@ -49,7 +49,7 @@ async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_pat
     async with running(app, (80, 24)) as pilot:
         await click(pilot, "In your clusters ")
         await click(pilot, "[ ]  oslo")
-        await click(pilot, "5 Options")
+        await click(pilot, "Options")
         before = setup.draft.document()
         await pilot.press("down", "down", "down")
         assert setup.draft.document() == before

@@ -70,7 +70,7 @@ def start_to_review(screen: Terminal) -> None:
         screen.keys("C-n")
         screen.wait(words)
     screen.keys("C-n")
-    screen.wait("1 Preset", "kind: Network")
+    screen.wait("1 Preset", "Ready to deploy")
 
 
 def break_and_repair(screen: Terminal) -> None:
@@ -246,7 +246,7 @@ def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
     with Browser(tmp_path) as visitor:
         visitor.wait(b"In simulated clusters")
         visitor.send(b"D", b"\x1bOP")  # F1
-        visitor.wait(b"names for your keymap")
+        visitor.wait(b"Names for the settings file")
         assert visitor.closed() == 0
 
 

@@ -108,7 +108,7 @@ async def test_every_screen_at_every_size(
         await seen("services")
         await press(pilot, "ctrl+n")
         await seen("review")
-        for number, view in (("2", "plan"), ("3", "needs"), ("4", "command")):
+        for number, view in (("1", "preset"), ("2", "plan"), ("4", "command")):
             await press(pilot, number)
             await seen(f"review-{view}")
         await press(pilot, "ctrl+s")
@@ -134,7 +134,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
         app.screen.query_one("#field-clusters-1-domain").focus()
         await ready_now(pilot)
         await type_text(pilot, "west.acme.org")
-        shows(pilot, "Install HAProxy Ingress", "Ports to open in the firewall for east", "15010")
+        shows(pilot, "● HAProxy Ingress Recommended", "Open in the firewall for east", "15010")
         for section in ("organizations", "services", "review"):
             await press(pilot, "ctrl+n")
             assert here(pilot) == section
@@ -395,7 +395,7 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
         await ready_now(pilot)
         await press(pilot, "enter", "space", "ctrl+n", "ctrl+n")
         shows(pilot, "No gateway", "No ports are exposed")
-        await press(pilot, "home", "down", "down")
+        await press(pilot, "home", "down")
         assert setup.draft.gateway == "ambassador"
         await press(pilot, "escape", "down", "ctrl+n")
         assert setup.draft.platform == "fabric"
@@ -495,6 +495,7 @@ async def test_presets_are_opened_by_name_by_path_and_again(monkeypatch: pytest.
         await type_text(pilot, "fabric-ch")
         await press(pilot, "tab", "enter")
         assert here(pilot) == "review"
+        await press(pilot, "1")
         shows(pilot, "assettransfer")
         assert not setup.dirty
         await press(pilot, "ctrl+s")
@@ -606,9 +607,9 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
     app, setup = wizard(monkeypatch, tmp_path, (EAST, WEST))
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "ctrl+n", "down", "ctrl+n", "up")
+        await press(pilot, "ctrl+n", "down", "ctrl+n", "home")
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
-        await press(pilot, "down")
+        await press(pilot, "end")
         assert "existing_gateway" not in setup.draft.document()["clusters"][1]
 
 

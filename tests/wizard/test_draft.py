@@ -217,8 +217,7 @@ def test_a_secret_itself_is_refused_and_never_repeated() -> None:
     draft = drafted()
     draft.set(("~", "keys"), "vault")
     draft.set(("vault", "address"), "https://vault.example.com")
-    group = next(g for g in sections.services(draft) if g.title == "Keys")
-    token = next(f for f in group.fields if f.path == ("vault", "token"))
+    token = next(f for group in sections.services(draft) for f in group.fields if f.path == ("vault", "token"))
     draft.set(token.path, token.read("s.hunter2"))
     problems = draft.judge().at(token.path)
     assert problems

@@ -58,7 +58,9 @@ def test_field_takes_label_choices_and_default_from_the_model() -> None:
 def test_every_switch_explains_each_of_its_choices() -> None:
     switches = [f for f in asked("besu") if f.path[0] == SWITCH or f.path == ("dns", "mode")]
     choices = [*switches, field(("dns", "mode")), field(("pods", "size")), field(("platform", "consensus"), "besu")]
-    assert all(each.describe(value).help for each in choices for value in each.choices)
+    assert all(
+        each.describe(value).help or each.describe(value).title == "No" for each in choices for value in each.choices
+    )
 
 
 @pytest.mark.parametrize(

@@ -47,7 +47,7 @@ class SourceScreen(BaseScreen):
         Binding("exclamation_mark", "shell", "Shell", id="dashboard.shell", tooltip="Open a shell"),
         Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text"),
         Binding("colon", "go", "Go to", id="go", tooltip="Go to any object, cluster or page"),
-        Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Label each list with a letter"),
+        Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by a letter"),
     ]
 
     def __init__(self, source: Source, *, retry: Retry | None = None) -> None:

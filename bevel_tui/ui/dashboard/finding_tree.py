@@ -10,13 +10,12 @@ from collections.abc import Sequence
 from rich.cells import cell_len
 from rich.text import Text
 
-from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.widgets.outline import Branch, Outline
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, glyph, plural, style
+from bevel_tui.views.verdict import name_cause
 
 #: the most cells of the columns for the cause and the place
 _CAUSE_WIDTH, _PLACE_WIDTH = 60, 56
@@ -44,7 +43,7 @@ class Findings(Outline[Finding]):
         self._shown = (shown_findings, room)
         groups = group_by_cause(roots)
         widths = (
-            max((cell_len(_name_cause(group[0])) for group in groups), default=0),
+            max((cell_len(name_cause(group[0])) for group in groups), default=0),
             max((cell_len(_name_places(group)) for group in groups), default=0),
         )
 
@@ -76,7 +75,7 @@ def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
 def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), room: int = 200) -> Text:
     """The row of findings with one cause. `widths` align the cause and the place with those of other rows."""
     first = group[0]
-    cause = _name_cause(first).ljust(min(widths[0], _CAUSE_WIDTH))
+    cause = name_cause(first).ljust(min(widths[0], _CAUSE_WIDTH))
     label = Text.assemble(
         (f"{glyph(first.severity)} ", style(first.severity)),
         (cause, "bold" if first.severity == "error" else ""),
@@ -88,11 +87,6 @@ def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), ro
     label.rstrip()
     label.truncate(room, overflow="ellipsis", pad=True)
     return label
-
-
-def _name_cause(finding: Finding) -> str:
-    entry = BY_CODE.get(finding.code)
-    return clean(entry.title if entry is not None else get_short_cause(finding))
 
 
 def _name_places(group: Sequence[Finding]) -> str:

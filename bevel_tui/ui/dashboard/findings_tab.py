@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from textual.app import ComposeResult
 from textual.containers import Vertical
 from textual.content import Content
@@ -13,7 +15,6 @@ from bevel_tui.ui.dashboard.finding_tree import Findings, group_by_cause
 from bevel_tui.ui.dashboard.snapshot_source import Source
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.findings import finding_lines
 from bevel_tui.views.overview import Overview
 from bevel_tui.views.problems import draw_problem, format_problem, from_error, from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, plural
@@ -63,10 +64,17 @@ class FindingsTab(Vertical):
         canvas = Canvas(min(box.room, 120))
         groups = group_by_cause(diagnosis.roots) if tree.cursor_node.parent is tree.root else []
         group = next((group for group in groups if group[0].id == finding.id), [finding])
-        if len(group) > 1 or self.app.size.height < 30:  # a low terminal has room for the problem only
-            lines = draw_problem(merge_equal(map(from_finding, group))[0], canvas)
-        else:
-            lines = finding_lines(finding, diagnosis, canvas)
+        is_tall = self.app.size.height >= 30  # a low terminal has room for cause and remedy only
+        problem = merge_equal(map(from_finding, group))[0]
+        lines = draw_problem(problem, canvas, evidence=is_tall)
+        kinds = Counter(below.kind for each in group for below in diagnosis.consequences(each))
+        facts = {
+            "affects": ", ".join(f"{count} {kind}" for kind, count in kinds.items())
+            + (". Space lists them" if kinds else ""),
+            "repair": "" if self._source.readonly or not self._source.actions(finding) else "press a",
+        }
+        lines += [()] if is_tall else []
+        lines += [canvas.fit((f"  {label + ':':<9}", "dim"), (text, "bold")) for label, text in facts.items() if text]
         box.show(lines, finding.id)
 
 

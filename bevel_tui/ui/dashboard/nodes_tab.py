@@ -20,6 +20,7 @@ from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.views.ledger_explorer import LedgerView
 from bevel_tui.views.network_list import draw_blocks
 from bevel_tui.views.node_rows import NodeRow, list_node_rows
+from bevel_tui.views.objects import list_events
 from bevel_tui.views.pod_usage import format_cpu, format_memory
 from bevel_tui.views.problems import draw_problem, from_finding
 from bevel_tui.views.state_labels import Line, glyph, plural, style
@@ -35,7 +36,7 @@ _HELP = (
 _RECENT = 20
 _NAME = "  Node"
 #: columns that are left out if there is no room, in this order
-_DISPENSABLE = ("Version", "Peers", "Cluster", "Restarts", "CPU", "Memory", "Organization")
+_DISPENSABLE = ("Version", "Connected", "Cluster", "Restarts", "CPU", "Memory", "Organization")
 
 
 class NodesTab(Vertical):
@@ -79,20 +80,22 @@ class NodesTab(Vertical):
         name = plain_cell(f"{glyph(state)} {row.name}", "" if state == "ok" else "bold")
         name.stylize(style(state), 0, 1)
 
-        def figure(value: object, kind: str = "") -> Text:
-            return plain_cell("-", "dim") if value in (None, "") else plain_cell(value, kind)
+        def figure(value: object, width: int, kind: str = "") -> Text:
+            return (
+                plain_cell(f"{'-':>{width}}", "dim") if value in (None, "") else plain_cell(f"{value:>{width}}", kind)
+            )
 
         return {
             _NAME: name,
             "Organization": plain_cell(place.organization),
             "Cluster": plain_cell(place.cluster, "dim"),
             "State": plain_cell(words, style(state)),
-            "Block": figure(row.height),
-            "Peers": figure(row.peers),
-            "CPU": figure(format_cpu(usage.millicores) if usage else None, "cyan"),
-            "Memory": figure(format_memory(usage.memory) if usage else None),
-            "Restarts": figure(row.restarts, "yellow" if row.restarts else "dim"),
-            "Version": figure(row.version, "dim"),
+            "Block": figure(row.height, 5),
+            "Connected": figure(row.peers, 9),
+            "CPU": figure(format_cpu(usage.millicores) if usage else None, 10, "cyan"),
+            "Memory": figure(format_memory(usage.memory) if usage else None, 6),
+            "Restarts": figure(row.restarts, 8, "yellow" if row.restarts else "dim"),
+            "Version": figure(row.version, 1, "dim"),
         }
 
     def on_data_table_row_highlighted(self) -> None:
@@ -106,7 +109,13 @@ class NodesTab(Vertical):
 
     def _show_selected(self) -> None:
         box, row = self.query_one("#node", Lines), self.selected
-        box.show(_describe_node(row, Canvas(box.room)) if row is not None else [], row and row.key)
+        canvas, snapshot = Canvas(box.room), self._source.snapshot
+        lines = _describe_node(row, canvas) if row is not None else []
+        room = box.content_region.height - len(lines) - 2
+        if room > 0 and snapshot is not None and row is not None and row.workload is not None:
+            events = list_events(snapshot, row.workload)[:room]
+            lines += [(), (("Recent events", "bold"),), *(canvas.fit(*event) for event in events)] if events else []
+        box.show(lines, row and row.key)
 
     # ------------------------------------------------------------ blocks
 
@@ -140,7 +149,7 @@ def _choose_columns(rows: list[dict[str, Text]], room: int) -> list[str]:
     widths = {
         name: 2 + max(len(name), *(row[name].cell_len for row in rows))
         for name in (rows[0] if rows else ())
-        if any(row[name].plain != "-" for row in rows)
+        if any(row[name].plain.strip() != "-" for row in rows)
     }
     for name in _DISPENSABLE:
         if sum(widths.values()) > room:
@@ -168,6 +177,6 @@ def _describe_node(row: NodeRow, canvas: Canvas) -> list[Line]:
         ("ledger", ", ".join(filter(None, figures))),
         ("pod", f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else ""),
         ("version", row.version),
-        *(("" if index else "address", address) for index, address in enumerate(row.addresses)),
+        ("address", ", ".join(row.addresses)),
     )
     return [*lines, *(canvas.fit((f"{label:<9}", "dim"), text) for label, text in facts if text)]

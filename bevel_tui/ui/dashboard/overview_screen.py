@@ -12,11 +12,12 @@ from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
+from textual.content import Content
 from textual.widget import Widget
-from textual.widgets import ContentSwitcher, DataTable, Input
+from textual.widgets import ContentSwitcher, DataTable, Input, Static
 
 from bevel_tui.diagnosis.certificate_list import expiry
-from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.judge import judge_links
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
@@ -31,29 +32,27 @@ from bevel_tui.ui.dashboard.network_screen import NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.verdict_lines import draw_verdicts
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import Hint, with_help
 from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.palette import Command
-from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.views.certificates import remaining
-from bevel_tui.views.checks import is_closable, list_exposures
 from bevel_tui.views.network_drawings import describe_snapshot
+from bevel_tui.views.node_rows import NodeRow
 from bevel_tui.views.objects import Subject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
-from bevel_tui.views.run_panels import ledger_line
-from bevel_tui.views.state_labels import glyph, plural
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.state_labels import glyph
 from bevel_tui.views.time_formats import time_of_day
 
 #: the id of each tab's widget, and its title
 _TABS = {
     "findings": "Findings",
     "checks": "Checks",
-    "matrix": "Connections",
+    "matrix": "Links",
     "timeline": "Changes",
     "places": "Clusters",
     "nodes": "Nodes",
@@ -66,19 +65,19 @@ class DashboardScreen(NetworkScreen):
     heading = "Dashboard"
     AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False),
-        Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False),
-        Binding("3", "tab('matrix')", "Connections", id="dashboard.matrix", show=False),
-        Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False),
-        Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False),
-        Binding("6", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False),
+        Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and remedies"),
+        Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False, tooltip="Checks: which host names answer"),
+        Binding("3", "tab('matrix')", "Links", id="dashboard.matrix", show=False, tooltip="Links between the clusters"),
+        Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes since you opened this"),
+        Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False, tooltip="Clusters, releases and objects"),
+        Binding("6", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and load"),
         Binding("a", "act", "Repair", id="dashboard.act", tooltip="Choose a repair. It runs only after you confirm"),
         *(replace(binding, show=binding.id == "dashboard.logs") for binding in INSPECT),
         Binding("b", "ledger", "Blocks", id="dashboard.ledger", tooltip="Watch blocks and transactions"),
         Binding("m", "menu", "Manage", id="dashboard.manage", tooltip="List the actions on the network"),
         Binding("c", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
         *(replace(binding, show=False) for binding in VERBS),
-        Binding("n", "adopt", "Adopt", id="dashboard.adopt", tooltip="Adopt a network that another tool deployed"),
+        Binding("n", "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
         Binding("A", "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for your own assistant"),
         Binding("f", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks: show all names, or only problems"),
         Binding("t", "test_paths", "Test connections", id="dashboard.test", show=False, tooltip="Test the connections from a pod in each cluster"),
@@ -94,9 +93,7 @@ class DashboardScreen(NetworkScreen):
         self._offers = (False, False)
 
     def body(self) -> ComposeResult:
-        ledgers = Lines(id="ledgers")
-        ledgers.can_focus = False
-        yield ledgers
+        yield Static(id="ledgers")
         yield NetworkMap()
         with TabbedBox(id="below", classes="panel"), ContentSwitcher(id="tabs", initial="findings"):
             yield FindingsTab(self.source)
@@ -130,11 +127,11 @@ class DashboardScreen(NetworkScreen):
         overview, has_findings = self.source.overview, bool(self.source.diagnosis.findings)
         if overview is None:
             return
-        self._show_ledgers(snapshot)
         self._draw_network(snapshot, overview)
         nodes = self.query_one(NodesTab)
         for tab in (self.query_one(FindingsTab), self.query_one(ConnectionsTab), self.query_one(ClustersTab), nodes):
             tab.draw()
+        self._show_verdicts(snapshot, overview, list(nodes.rows.values()))
         self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
         self.query_one("#timeline", Table).fill(
             (
@@ -160,48 +157,36 @@ class DashboardScreen(NetworkScreen):
 
     def _draw_network(self, snapshot: Snapshot, overview: Overview) -> None:
         height = self.app.size.height
+        low_room = 4 if self.source.diagnosis.findings else 5  # cause and remedy come first
         drawing = describe_snapshot(snapshot, overview, self.source.diagnosis)
-        self.query_one(NetworkMap).show_drawing(drawing, 5 if height < 30 else height * 3 // 10)
+        self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
 
     def on_resize(self) -> None:
         """Fit everything to the new size."""
         if self.source.snapshot is not None:
             self.call_after_refresh(self.draw, self.source.snapshot)
 
-    def _show_ledgers(self, snapshot: Snapshot) -> None:
-        """Write one line for each network: whether its ledger takes transactions."""
-        box = self.query_one("#ledgers", Lines)
-        canvas = Canvas(max(20, self.app.size.width - 3))  # the box has no width before it is shown
-        ledger_checks = list_ledger_lines(snapshot)
-        names = [f"Ledger of {result.target}" if len(snapshot.networks) > 1 else "Ledger" for result in ledger_checks]
-        lines = [
-            line
-            for result, name in zip(ledger_checks, names, strict=True)
-            for line in ledger_line(result, canvas, name)
-        ]
-        if exposures := list_exposures(snapshot.checks):
-            keys = "2 lists them" + (", C closes the network" if is_closable(exposures) and self.source.manage else "")
-            lines.append(
-                canvas.fit(
-                    (f"! Open to strangers: {plural(len(exposures), 'warning')}", "yellow"), (f" ({keys})", "dim")
-                )
-            )
+    def _show_verdicts(self, snapshot: Snapshot, overview: Overview, nodes: list[NodeRow]) -> None:
+        width, can_close = self.app.size.width - 2, self.source.manage is not None
+        lines = draw_verdicts(snapshot, overview, self.source.diagnosis, nodes, width=width, can_close=can_close)
+        box, text = self.query_one("#ledgers", Static), Content("\n").join(lines)
         box.display = bool(lines)
-        box.styles.height = min(len(lines), 5)
-        box.show(lines)
+        if not (isinstance(box.content, Content) and text.is_same(box.content)):
+            box.update(text)
 
     def _show_tabs(self) -> None:
-        snapshot, titles, is_narrow = self.source.snapshot, dict(_TABS), self.app.size.width < 100
+        snapshot, titles = self.source.snapshot, dict(_TABS)
         panel = self.query_one("#below", TabbedBox)
         if snapshot is not None:
             causes = len(group_by_cause(self.source.diagnosis.roots))
             titles["findings"] += f" ({causes})" if causes else ""
             titles["checks"] += f" {glyph('failed')}" if any(c.status == "failed" for c in snapshot.checks) else ""
-            notes = ["No problems found"] if snapshot.networks and not causes else []
+            titles["matrix"] += f" {glyph('failed')}" if "failed" in judge_links(snapshot).values() else ""
             if certificates := expiry(snapshot).certificates:
-                notes.append(f"next certificate: {remaining(certificates[0].left)}")
-            panel.border_subtitle = " · ".join(notes)
-        titles["matrix"] = "Links" if is_narrow else titles["matrix"]
+                left = certificates[0].left
+                panel.border_subtitle = (
+                    f"The first certificate expires in {remaining(left)}" if left > 0 else "A certificate has expired"
+                )
         panel.show_tabs(list(titles.values()), list(_TABS).index(self._tab))
 
     # ------------------------------------------------------------ tabs

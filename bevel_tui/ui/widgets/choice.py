@@ -94,12 +94,9 @@ class Choice(Widget, can_focus=True):
         if column - 2 <= self.size.width:
             return Content.assemble(*parts)
         self._spans = []
-        position = f"{self.choices.index(self.value) + 1} of " if self.value in self.choices else ""
-        value_text = f"‹ {self.describe(self.value).title or 'choose'} ›"
+        value_text = f"{self.describe(self.value).title or 'Choose'} ▾"
         style = "bold $block-cursor-foreground on $block-cursor-background" if here else "bold"
-        return Content.assemble(
-            (value_text, style), (f"  {position}{len(self.choices)}, Enter shows all", "$text-muted")
-        )
+        return Content.styled(value_text, style)
 
     def on_click(self, event: events.Click) -> None:
         """Choose the clicked value."""

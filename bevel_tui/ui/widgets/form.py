@@ -21,13 +21,17 @@ from textual.widgets import Input, Static
 
 from bevel_tui.records.preset_problem import Problem, YamlPath
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice
+from bevel_tui.views.state_labels import glyph, style
 from bevel_tui.wizard.answers import Draft, Judgement
 from bevel_tui.wizard.fields import Field
 from bevel_tui.wizard.questions import Group
 
-#: cells for a label, as in wizard.tcss
-_LABEL_WIDTH = 28
+#: cells for a label and for a text field, as in wizard.tcss
+_LABEL_WIDTH, _INPUT_WIDTH = 22, 44
+#: a state of `state_labels`, and a text
+Note = tuple[str, str]
 _PLACEHOLDERS = {
     "secret": "env:NAME or file:/path",
     "list": "values, separated by commas",
@@ -53,8 +57,8 @@ class More(Widget, can_focus=True):
     def render(self) -> Content:
         """One line."""
         label = "Hide advanced settings" if self.opened else f"Advanced settings ({self.count})"
-        style = "bold $block-cursor-foreground on $block-cursor-background" if self.has_focus else "$primary"
-        return Content.styled(f"{'▾' if self.opened else '▸'} {label}", style)
+        kind = "bold $block-cursor-foreground on $block-cursor-background" if self.has_focus else "$primary"
+        return Content.styled(f"{'▾' if self.opened else '▸'} {label}", kind)
 
     def action_more(self) -> None:
         """Ask the form to show or hide them."""
@@ -98,6 +102,7 @@ class TypedField(Input):
         """Set the placeholder: the proposal, or an example if there is none."""
         self.proposal = proposal
         self.placeholder = proposal or example
+        self.set_class(bool(proposal), "-proposed")
 
     def _take_over(self) -> bool:
         if self.value or not self.proposal:
@@ -126,7 +131,7 @@ class FieldRow(Widget):
         super().__init__(classes="field -listed" if field.question else "field")
         self.field = field
         self._draft = draft
-        self._complaint: tuple[Problem | None, tuple[bool, str] | None, str] = (None, None, "")
+        self._complaint: tuple[Problem | None, Note | None, str] = (None, None, "")
         self._problem: Static | None = None
         self.control: TypedField | Choice
         name = f"field-{field.id}"
@@ -153,7 +158,11 @@ class FieldRow(Widget):
         if self.field.question:
             return Content.styled(self.field.question, "bold $error" if is_wrong else "bold")
         label = Content(f"  {self.field.label}").truncate(_LABEL_WIDTH, ellipsis=True)
-        return label.stylize("bold $error" if is_wrong else "bold" if self.has_focus_within else "$foreground")
+        label = label.stylize("bold $error" if is_wrong else "bold" if self.has_focus_within else "$foreground")
+        if not isinstance(self.control, TypedField):
+            return label
+        brackets = f"{'[':>{_LABEL_WIDTH + 1 - label.cell_length}}{']':>{_INPUT_WIDTH + 1}}"
+        return label + Content.styled(brackets, "bold $primary" if self.has_focus_within else "$text-muted")
 
     def on_click(self) -> None:
         """Focus the control after a click on its label."""
@@ -207,8 +216,8 @@ class FieldRow(Widget):
             self.control.put(self.shown())
         self.follow()
 
-    def complain(self, problems: Sequence[Problem], note: tuple[bool, str] | None = None) -> None:
-        """Show the first problem below the field. Without problems, show the note (good or not, and text) or the
+    def complain(self, problems: Sequence[Problem], note: Note | None = None) -> None:
+        """Show the first problem below the field. Without problems, show the note or the
         meaning of the chosen value.
         """
         first_problem: Problem | None = next(iter(problems), None)
@@ -219,8 +228,8 @@ class FieldRow(Widget):
             error = first_problem.severity == "error"
             self._show_message(f"{'✗' if error else '!'} {first_problem.message}", "$error" if error else "$warning")
         elif note is not None:
-            good, note_text = note
-            self._show_message(f"{'✓' if good else '✗'} {note_text}", "$success" if good else "$error")
+            state, note_text = note
+            self._show_message(f"{glyph(state)} {note_text}", theme_style(style(state)))
         elif self._explain_choice:
             self._show_message(self._explain_choice, "$text-muted")
         elif self._problem is not None:
@@ -230,8 +239,8 @@ class FieldRow(Widget):
         )
         self.refresh()
 
-    def _show_message(self, message: str, style: str) -> None:
-        content = Content.styled(message, style)
+    def _show_message(self, message: str, kind: str) -> None:
+        content = Content.styled(message, kind)
         if self._problem is None:
             self._problem = Static(content, classes="problem")
             if self.is_mounted:
@@ -269,7 +278,7 @@ def help_text(field: Field) -> str:
     if field.default not in (None, "", False):
         paragraphs.append(f"Default: {field.describe(field.show(field.default)).title}.")
     if field.kind not in ("choice", "flag"):
-        paragraphs.append("Grey text is a suggestion. Type to replace it, or press Right to edit it.")
+        paragraphs.append("Type to replace a suggestion, or press Right to edit it.")
     if field.path[0] != "~":
         dotted = ".".join(str(part) for part in field.path)
         paragraphs.append(f"In the preset: {dotted}")
@@ -306,7 +315,7 @@ class Form(VerticalScroll, can_focus=False):
         self._showing = asyncio.Lock()
         #: fields that the user has changed or left; before Next is pressed, only these show errors
         self._touched: set[YamlPath] = set()
-        self._notes: dict[YamlPath, tuple[bool, str]] = {}
+        self._notes: dict[YamlPath, Note] = {}
         self.strict = False
 
     # ------------------------------------------------------------ building
@@ -477,9 +486,9 @@ class Form(VerticalScroll, can_focus=False):
             return problems
         return [p for p in problems if p.code != "missing" and "missing" not in p.code]
 
-    def note(self, path: YamlPath, good: bool, words: str) -> None:
+    def note(self, path: YamlPath, state: str, words: str) -> None:
         """Show a note below a field until its answer changes."""
-        self._notes[path] = (good, words)
+        self._notes[path] = (state, words)
 
     def wrong(self) -> FieldRow | None:
         """The first field with an error."""

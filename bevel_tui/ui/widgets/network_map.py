@@ -71,21 +71,30 @@ class NetworkMap(Lines):
         self._draw()
 
     def _draw(self, *, has_focus: bool | None = None) -> None:
-        canvas = Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)
+        canvas = self._make_canvas()
         is_marked = self.has_focus if has_focus is None else has_focus
         first = Part(self._drawing.clusters[0].name) if self._drawing.clusters else None
         marked = (self.selected or first) if is_marked and (self._marks_first or self._chosen) else None
         if (self._drawing, canvas, marked) == self._drawn:
             return
         self._drawn = (self._drawing, canvas, marked)
-        self._picture = draw(self._drawing, canvas, marked)
+        self._picture = self._lay_out(canvas, marked)
         placeholder: list[Line] = (
             [canvas.fit((self._placeholder.center(canvas.width), "dim"))] if self._placeholder else []
         )
         lines = self._picture.lines or placeholder
         self._top = (canvas.height - len(lines)) // 2 if self._steady else 0
-        self.styles.height = canvas.height if self._steady else len(lines)
+        self._take_height(canvas.height if self._steady else len(lines))
         self.show([*[()] * self._top, *lines])
+
+    def _make_canvas(self) -> Canvas:
+        return Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)
+
+    def _lay_out(self, canvas: Canvas, marked: Part | None) -> Picture:
+        return draw(self._drawing, canvas, marked)
+
+    def _take_height(self, lines: int) -> None:
+        self.styles.height = lines
 
     def on_resize(self) -> None:
         """Lay out the drawing for the new width."""

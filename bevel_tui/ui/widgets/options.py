@@ -131,7 +131,7 @@ class RadioList(Options):
         options = [
             Option(draw_radio(title, help_text, is_chosen=name == chosen), id=name)
             if name is not None
-            else Option(Content.assemble("  ", (title, "underline $text-muted")), disabled=True)
+            else Option(Content.assemble("  ", (title, "bold $primary")), disabled=True)
             for name, title, help_text in self._entries
         ]
         super().__init__(*options, id=id, compact=True)

@@ -34,7 +34,7 @@ class _Tabs(Widget):
         """Write the tab titles into the border."""
         self._titles = tuple(f" {number} {name} " for number, name in enumerate(names, start=1))
         parts = [
-            Content.styled(title, "bold reverse" if index == active else "$text-muted")
+            Content.styled(title, "bold reverse" if index == active else "$error" if "✗" in title else "$text-muted")
             for index, title in enumerate(self._titles)
         ]
         title = Content(" ").join(parts)

@@ -23,6 +23,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, context_details
+from bevel_tui.ui.wizard.preview import BESIDE_FROM
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.views.problems import format_problem, from_error
@@ -30,8 +31,8 @@ from bevel_tui.views.text_filter import is_match
 
 #: seconds for which answers are collected before they are drawn
 _TOGETHER = 0.05
-#: the width of a step, as in wizard.tcss
-_PAGE = 112
+#: the widths of a step and of the preview, as in wizard.tcss
+_PAGE, _PREVIEW = 150, 44
 
 
 class ContextTable(Table):
@@ -135,7 +136,8 @@ class ClustersScreen(StepScreen):
 
     def _table_width(self) -> int:
         """The table's width in cells, without border and scrollbar."""
-        return min(self.app.size.width, _PAGE) - 6
+        width = min(self.app.size.width, _PAGE)
+        return width - 6 - (_PREVIEW if width >= BESIDE_FROM else 0)
 
     def on_resize(self) -> None:
         """Choose the columns again for the new width."""

@@ -15,7 +15,7 @@ from bevel_tui.wizard.choices import name_gateway
 _STATES = {
     "waiting": "· pending",
     "asking": "… checking",
-    "login": "? log in",
+    "login": "? needs login",
     "reachable": "● ready",
     "dead": "✗ unreachable",
 }
@@ -25,7 +25,7 @@ _STATE_STYLES = {"reachable": "green", "login": "yellow", "dead": "bold red"}
 _COLUMNS: tuple[tuple[str, int, int], ...] = (
     ("Use", 3, 0),
     ("Context", 22, 0),
-    ("State", 13, 0),
+    ("State", 14, 0),
     ("Version", 8, 4),
     ("Provider", 9, 0),
     ("Nodes", 5, 0),
@@ -40,7 +40,7 @@ def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tup
     """The cells of a context in these columns."""
     grey = "dim" if row.state in ("dead", "waiting") else ""
     mark = Text("[x]" if used else "[ ]", style="bold green" if used else grey)
-    state = Text(_state_text(row), style=_STATE_STYLES.get(row.state, grey))
+    state = Text(_state_text(row), style="yellow" if _find_lack(row) else _STATE_STYLES.get(row.state, grey))
     context = shortened(row.context, columns["Context"])
     if row.state == "dead":
         cells_by_column = {"Use": mark, "Context": Text(context, style=grey), "State": state}
@@ -58,14 +58,26 @@ def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tup
 
 
 def _state_text(row: SurveyRow) -> str:
-    return "to be created" if row.is_planned else _STATES[row.state]
+    return "to be created" if row.is_planned else _find_lack(row) or _STATES[row.state]
+
+
+def _find_lack(row: SurveyRow) -> str:
+    """What a cluster that answers lacks for most networks."""
+    if row.state != "reachable":
+        return ""
+    lacks = {
+        "! lacks rights": bool(row.missing_rights),
+        "! no storage": row.storage_classes is not None and row.storage_class is None,
+        "! no balancer": row.load_balancer is False,
+    }
+    return next((text for text, applies in lacks.items() if applies), "")
 
 
 def _context_facts(row: SurveyRow) -> dict[str, str]:
     """The facts of a context by column."""
     return {
         "Version": re.split(r"[-+]", row.version, maxsplit=1)[0],
-        "Provider": "simulated" if row.simulated else row.provider or "",
+        "Provider": "simulated" if row.simulated else {"plain": "other"}.get(row.provider or "", row.provider or ""),
         "Nodes": "" if row.nodes is None else f"{row.ready_nodes}/{row.nodes}",
         "Storage": row.storage_class or ("none" if row.storage_classes is not None else ""),
         "Balancer": {True: "yes", False: "no", None: "?" if row.complete and row.state == "reachable" else ""}[
@@ -166,4 +178,4 @@ def context_details(row: SurveyRow, *, low: bool) -> Facts:
         lines += [("TLS", "the kubeconfig disables certificate verification")]
     if low:  # the table has the others
         lines = [line for line in lines if line[0] not in ("server", "Kubernetes")]
-    return Facts(Content.styled(row.context, "bold"), lines)
+    return Facts(Content.styled(row.context, "bold"), [(label.ljust(20), text) for label, text in lines])

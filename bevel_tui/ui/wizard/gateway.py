@@ -6,14 +6,15 @@ from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import OptionList, Static
 
+from bevel_tui import api
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.options import RadioList
+from bevel_tui.ui.wizard.plan_summary import list_firewall_tasks
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.views.state_labels import few
 from bevel_tui.wizard import choices
 from bevel_tui.wizard.answers import SWITCH
 from bevel_tui.wizard.fields import field
@@ -31,7 +32,6 @@ class GatewayScreen(StepScreen):
 
     heading = "Gateway"
     section_id = "gateway"
-    low_drawing = 1
 
     def content(self) -> ComposeResult:
         if self._refusal_reasons().get(self.draft.gateway) is not None:
@@ -45,32 +45,35 @@ class GatewayScreen(StepScreen):
             options,
             "\n\n".join(("Other clusters and your applications connect to the nodes through the gateway.", *reasons)),
         )
-        yield Static("", id="ports")
         yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE, _EDITION}))
+        yield Static("", id="ports")
 
     def _refusal_reasons(self) -> dict[str, str | None]:
         count = len({self.draft.get(("organizations", i, "cluster")) for i in range(len(self.draft.organizations))})
         return dict(choices.refusals_by_gateway(self.draft.platform, max(count, 1)))
 
-    def _list_offers(self) -> list[tuple[str, str, str]]:
-        offers: dict[str, tuple[str, str]] = {}
-        for name in (name for name, reason in self._refusal_reasons().items() if reason is None):
-            about = choices.GATEWAYS[name]
-            if name == "none":
-                offers[name] = (about.title, about.sentence)
-                continue
+    def _list_offers(self) -> list[tuple[str | None, str, str]]:
+        """The entries of the list. If a cluster has a gateway, the existing ones come first."""
+        possible = [name for name, reason in self._refusal_reasons().items() if reason is None]
+        new: list[tuple[str | None, str, str]] = []
+        existing: list[tuple[str | None, str, str]] = []
+        for name in (name for name in possible if name != "none"):
+            about, is_installable = choices.GATEWAYS[name], GATEWAYS[name].is_installable
             editions = field(_EDITION).choices if name == "ambassador" else ("",)
-            for edition in editions if GATEWAYS[name].is_installable else ():
-                sentence = "Needs a licence from its maker" if edition == "edge-stack" else about.sentence
-                title = "Edge Stack" if edition == "edge-stack" else about.title
-                offers[f"{name}:{edition}".rstrip(":")] = (f"Install {title}", sentence)
-            option_id, title = f"{name}:{_EXISTING}", f"Use your {about.title}"
+            for edition in editions if is_installable else ():
+                title, sentence = field(_EDITION).describe(edition) if edition == "edge-stack" else about[:2]
+                new.append((f"{name}:{edition}".rstrip(":"), title, sentence))
             if found := self._list_found(name):
-                offers = {option_id: (title, f"Found in {', '.join(found)}"), **offers}
+                existing.insert(0, (f"{name}:{_EXISTING}", about.title, f"Found in {', '.join(found)}"))
             else:
-                is_installable = GATEWAYS[name].is_installable
-                offers[option_id] = (title, "You enter the name of its Service" if is_installable else about.sentence)
-        return [(option_id, title, sentence) for option_id, (title, sentence) in offers.items()]
+                sentence = "You enter the name of its Service" if is_installable else about.sentence
+                existing.append((f"{name}:{_EXISTING}", about.title, sentence))
+        groups = {"Install a new one": new, "Use one that your clusters have": existing}
+        if any(map(self._list_found, possible)):
+            groups = dict(reversed(groups.items()))
+        if "none" in possible:
+            groups["Do without"] = [("none", *choices.GATEWAYS["none"][:2])]
+        return [entry for heading, entries in groups.items() if entries for entry in ((None, heading, ""), *entries)]
 
     def _list_found(self, gateway: str) -> list[str]:
         return [
@@ -116,36 +119,12 @@ class GatewayScreen(StepScreen):
         self.query_one("#ports", Static).update(self._port_notes())
 
     def _port_notes(self) -> Content:
-        name = self.draft.gateway
-        lines = []
         network = self.draft.judge().network
         if network is None:
-            lines.append(f"Ports to open in your firewall: {choices.GATEWAYS[name].needs or 'none'}")
+            lines = [f"Open in your firewall: {choices.GATEWAYS[self.draft.gateway].needs or 'nothing'}"]
         else:
-            from bevel_tui import api
-            from bevel_tui.records.steps import AddressStep
-
-            plan = api.plan(network)
-            ports = {step.cluster: step.ports for step in plan.steps if isinstance(step, AddressStep)}
-            for opened in dict.fromkeys(ports.values()):
-                clusters = few([cluster for cluster in ports if ports[cluster] == opened])
-                lines.append(f"Ports to open in the firewall for {clusters}: {_format_ranges(opened)}")
-            if not ports and name == "none":
-                node = sorted({e.port for e in plan.endpoints if e.node_port})
-                lines.append(
-                    f"Node ports to open: {_format_ranges(tuple(node))}" if node else "No ports are exposed externally."
-                )
-        return Content("\n").join([Content(line) for line in lines])
-
-
-def _format_ranges(ports: tuple[int, ...]) -> str:
-    runs: list[list[int]] = []
-    for port in sorted(ports):
-        if runs and port == runs[-1][-1] + 1:
-            runs[-1].append(port)
-        else:
-            runs.append([port])
-    return ", ".join(str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
+            lines = list_firewall_tasks(api.plan(network)) or ["No ports are exposed externally."]
+        return Content("\n").join(Content.assemble(("i ", "bold $primary"), line) for line in lines)
 
 
 def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:

@@ -39,11 +39,12 @@ class OrganizationsScreen(StepScreen):
 
     heading = "Organizations"
     section_id = "organizations"
+    low_drawing = 4
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("a,insert", "add", "Add", id="organizations.add", tooltip="Add a row to the table"),
         Binding("d,delete", "remove", "Remove", id="organizations.remove", tooltip="Remove the row under the cursor"),
-        Binding("shift+up", "move(-1)", "Earlier", id="organizations.earlier", tooltip="Move up. The first organization creates the ledger"),
-        Binding("shift+down", "move(1)", "Later", id="organizations.later", tooltip="Move down"),
+        Binding("shift+up", "move(-1)", "Move up", id="organizations.earlier", tooltip="Move up. The first organization creates the ledger"),
+        Binding("shift+down", "move(1)", "Move down", id="organizations.later", tooltip="Move down"),
         *(Binding(str(number), f"tab({number - 1})", show=False, id=f"organizations.table-{number}") for number in range(1, 5)),
     ]  # fmt: skip
 
@@ -97,7 +98,7 @@ class OrganizationsScreen(StepScreen):
             box.show_tabs([each.title for each in all_tables], all_tables.index(self._list))
         else:
             box.border_title = ORGANIZATIONS.title
-        box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
+        box.border_subtitle = link_actions(("add", "a Add"), ("remove", "d Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         labels = [
             "",

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import functools
 import operator
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from textual.content import Content
@@ -24,9 +24,8 @@ from bevel_tui.records.steps import (
     Step,
 )
 from bevel_tui.ui.themes import content_spans
-from bevel_tui.views.requirements import describe_requests, describe_volumes
-from bevel_tui.views.run_panels import wrap
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.state_labels import Line, few
+from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.plan.footprint import Footprint
@@ -89,54 +88,71 @@ def _step_name(step: Step) -> str:
     return step.id
 
 
-def cluster_needs(
-    plan: Plan, wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None], width: int, *, simulated: bool
+def list_firewall_tasks(plan: Plan) -> list[str]:
+    """The ports that the user must open, with one sentence for the clusters that have the same ones."""
+    ports = {step.cluster: step.ports for step in plan.steps if isinstance(step, AddressStep)}
+    tasks = [
+        f"Open in the firewall for {few([name for name in ports if ports[name] == opened])}: {_format_ranges(opened)}"
+        for opened in dict.fromkeys(ports.values())
+    ]
+    node_ports = {endpoint.port for endpoint in plan.endpoints if endpoint.node_port}
+    return tasks or ([f"Open these node ports: {_format_ranges(node_ports)}"] if node_ports else [])
+
+
+def _format_ranges(ports: Iterable[int]) -> str:
+    runs: list[list[int]] = []
+    for port in sorted(ports):
+        if runs and port == runs[-1][-1] + 1:
+            runs[-1].append(port)
+        else:
+            runs.append([port])
+    return ", ".join(str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
+
+
+def list_doubts(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:
+    """What the clusters may lack for their requirements."""
+    return [
+        f"{name}: {doubt}" for name, footprint in wanted.items() for doubt in _find_doubts(footprint, rows.get(name))
+    ]
+
+
+def draw_summary(
+    plan: Plan, wanted: Mapping[str, Footprint], warnings: Sequence[str], width: int, *, simulated: bool
 ) -> Content:
-    """The requirements of each cluster, compared with what it offers, and the duration. `width` is in cells."""
-    canvas, lines = Canvas(width), []
-    for cluster, footprint in wanted.items():
-        lines.append(Content.styled(cluster, "bold"))
-        facts = [
-            ("pods", f"{footprint.pods}, and {footprint.jobs} Jobs"),
-            ("requests", describe_requests(footprint)),
-            ("volumes", describe_volumes(footprint)),
+    """The warnings, what each cluster gets, what is left to the user, and the duration. `width` is in cells."""
+    canvas = Canvas(width)
+    lines = [line for warning in warnings for line in wrap(canvas, (f"! {warning}", "yellow"))]
+    lines += [*([()] if warnings else []), (("bevel-tui installs", "bold"),), *_draw_footprints(wanted, canvas)]
+    domains = [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]
+    tasks = [] if simulated else list_firewall_tasks(plan)
+    if domains and not simulated:
+        tasks.append(f"Create the DNS records that the deployment shows, for {few(domains)}")
+    lines += [(), (("Your part", "bold"),)] if tasks else []
+    for number, task in enumerate(tasks, start=1):
+        lines += wrap(canvas, (f"  {number}  ", "cyan"), task, hang=5)
+    lines += [(), (("Duration", "bold"),), *wrap(canvas, "  ", duration_text(plan, simulated=simulated))]
+    return Content("\n").join(Content.assemble(*content_spans(line)) for line in lines)
+
+
+def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
+    total = functools.reduce(operator.add, wanted.values())
+    table = [("Cluster", "Releases", "Pods", "Cores", "Memory", "Volumes", "Balancers")]
+    for name, each in (*wanted.items(), *([("all", total)] if len(wanted) > 1 else [])):
+        figures = (f"{each.millicores / 1000:.1f}", f"{each.memory / 2**30:.1f} GiB", f"{each.gibibytes} GiB")
+        table.append((name, str(each.releases), str(each.pods), *figures, str(each.balancers)))
+    name_width, *widths = (max(map(len, column)) for column in zip(*table, strict=True))
+    lines = [
+        canvas.fit(
             (
-                "gateway",
-                "1 load balancer address"
-                if footprint.balancers == 1
-                else f"{footprint.balancers} load balancer addresses"
-                if footprint.balancers
-                else "none",
-            ),
-            ("releases", str(footprint.releases)),
-        ]
-        row = rows.get(cluster)
-        if row is not None and row.cpu is not None and row.memory is not None:
-            facts.append(
-                ("available", f"{row.ready_nodes} nodes ready: {row.cpu:g} cores, {row.memory / 2**30:.0f} GiB")
+                f"  {name:<{name_width}}" + "".join(map(str.rjust, cells, (w + 2 for w in widths))),
+                "" if index else "dim",
             )
-        lines += _fact_lines(canvas, facts)
-        for doubt in _find_doubts(footprint, row):
-            lines += [
-                Content.assemble(*content_spans(line)) for line in wrap(canvas, (f"  ! {doubt}", "yellow"), hang=4)
-            ]
-        lines.append(Content(""))
-    if len(wanted) > 1:
-        total = functools.reduce(operator.add, wanted.values())
-        facts = [
-            ("pods", str(total.pods)),
-            ("requests", describe_requests(total)),
-            ("storage", f"{total.gibibytes} GiB"),
-        ]
-        lines.append(Content.styled("All clusters", "bold"))
-        lines += [*_fact_lines(canvas, facts), Content("")]
-    lines += _fact_lines(canvas, [("duration", duration_text(plan, simulated=simulated))])
-    return Content("\n").join(lines)
-
-
-def _fact_lines(canvas: Canvas, facts: Iterable[tuple[str, str]]) -> list[Content]:
-    lines = [line for name, value in facts for line in wrap(canvas, (f"  {name:<11}", "dim"), value, hang=13)]
-    return [Content.assemble(*content_spans(line)) for line in lines]
+        )
+        for index, (name, *cells) in enumerate(table)
+    ]
+    if total.silent:
+        lines += wrap(canvas, (f"  {total.silent} of {total.pods} pods have no resource requests.", "dim"))
+    return lines
 
 
 def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
@@ -167,7 +183,4 @@ def duration_text(plan: Plan, *, simulated: bool) -> str:
     seconds = plan.estimate
     if simulated:
         return f"about {_round_to_minutes(seconds)} on simulated clusters, longer on a busy machine"
-    return (
-        f"usually 5 to 20 minutes, mostly for image downloads and DNS records; the {len(plan.critical_path())} steps "
-        f"on the critical path take {seconds:.0f} s"
-    )
+    return "usually 5 to 20 minutes, mostly for image downloads and DNS records"

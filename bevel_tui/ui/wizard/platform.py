@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import OptionList, Static
@@ -9,12 +11,13 @@ from textual.widgets import OptionList, Static
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.widgets.facts import Facts
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.wizard import choices
-from bevel_tui.wizard.fields import field
+from bevel_tui.wizard.summary import judge_version
 
 _TYPE: YamlPath = ("platform", "type")
 _HELP = "Click a ledger, or choose it with Up and Down. Enter goes to its settings."
@@ -25,13 +28,12 @@ class PlatformScreen(StepScreen):
 
     heading = "Ledger"
     section_id = "platform"
-    low_drawing = 1
 
     def content(self) -> ComposeResult:
         entries: list[tuple[str | None, str, str]] = []
         for heading, names in choices.group_platforms().items():
             entries.append((None, heading, ""))
-            entries += [(name, PLATFORMS[name].title, _capitalize(PLATFORMS[name].maintenance)) for name in names]
+            entries += [(name, PLATFORMS[name].title, _name_purpose(PLATFORMS[name].sentence)) for name in names]
         yield self.ask()
         yield with_help(RadioList(entries, self.draft.platform, id="platforms"), _HELP)
         yield Static(id="about")
@@ -59,17 +61,17 @@ class PlatformScreen(StepScreen):
     def show_answers(self) -> None:
         """Describe the chosen ledger, and say whether its version was tried."""
         super().show_answers()
-        name, path = self.draft.platform, ("platform", "version")
-        record, version = PLATFORMS[name], str(self.draft.get(path) or field(path, name).default or "")
-        is_tried, trials = choices.describe_trials(name, version)
-        lines = [Content(record.sentence)]
-        lines.append(Content.styled(f"{'✓' if is_tried else '!'} {trials}.", "$success" if is_tried else "$warning"))
-        self.query_one("#about", Static).update(Content("\n").join(lines))
+        record, form = PLATFORMS[self.draft.platform], self.query_one(Form)
+        is_tried, trials = judge_version(self.draft)
+        form.note(("platform", "version"), "ok" if is_tried else "warning", trials)
+        form.judge()
+        facts = Facts(Content(record.sentence), [("Upstream", record.maintenance)])
+        self.query_one("#about", Static).update(facts)
         with_help(self.query_one(RadioList), f"{_HELP}\n\n{record.title} needs {record.needs}.")
 
 
-def _capitalize(text: str) -> str:
-    return text[:1].upper() + text[1:]
+def _name_purpose(sentence: str) -> str:
+    return re.split("[.,] ", sentence.removesuffix("."))[0]
 
 
 def screen(setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:

@@ -20,13 +20,14 @@ from textual.widgets.option_list import Option
 from bevel_tui import api
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import Problem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import content_spans
 from bevel_tui.ui.widgets.dialog import Answer, Dialog
 from bevel_tui.ui.widgets.facts import Facts
-from bevel_tui.ui.widgets.options import Entry, Options
+from bevel_tui.ui.widgets.options import Options
 from bevel_tui.ui.widgets.question_dialog import ask_consent
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
 from bevel_tui.ui.wizard import plan_summary
@@ -42,7 +43,7 @@ from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.wizard import questions
 from bevel_tui.wizard.answers import Judgement, place
-from bevel_tui.wizard.summary import summarize_section
+from bevel_tui.wizard.summary import judge_version, summarize_section
 
 #: width in cells from which a preset is shown with comments
 _COMMENTED = 120
@@ -52,18 +53,17 @@ View = Literal["document", "plan", "needs", "command", "changes"]
 _VIEWS: tuple[tuple[View, str], ...] = (
     ("document", "Preset"),
     ("plan", "Plan"),
-    ("needs", "Requirements"),
+    ("needs", "Summary"),
     ("command", "Command"),
     ("changes", "Changes"),
 )
 
 
 class ReviewScreen(StepScreen):
-    """The answers on the left; preset, plan, requirements or command on the right."""
+    """The verdict and the answers; below them the summary, the preset, the plan or the command."""
 
     heading = "Review"
     section_id = "review"
-    low_drawing = 1
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Deploy", id="wizard.deploy", tooltip="Deploy the network"),
         Binding(
@@ -91,7 +91,7 @@ class ReviewScreen(StepScreen):
 
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__(setup, editing=editing, focus=focus)
-        self._view: View = "document"
+        self._view: View = "needs"
         self._problems: tuple[Problem, ...] = ()
         #: the judgement that is shown
         self._judgement: Judgement | None = None
@@ -107,7 +107,7 @@ class ReviewScreen(StepScreen):
             answers.border_title = "Answers"
             yield with_help(
                 answers,
-                "No cluster changes before you deploy. Enter or a click changes an answer.",
+                "Nothing is changed until you deploy and confirm. Enter changes an answer.",
             )
             with TabbedScroll(id="views", classes="panel"):
                 yield Static("", id="view")
@@ -115,7 +115,7 @@ class ReviewScreen(StepScreen):
     def on_mount(self) -> None:
         with_help(
             self.query_one("#views"),
-            "Press 1 to 4 to see the preset, the plan, the requirements, or the equivalent command. "
+            "Press 1 to 4 to see the preset, the plan, the summary, or the equivalent command. "
             "Press Ctrl+S to save the preset, or Ctrl+N to deploy.",
         )
         super().on_mount()
@@ -176,7 +176,10 @@ class ReviewScreen(StepScreen):
             f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
             f"in {plural(len(self.draft.clusters), 'cluster')}"
         )
-        return Content.assemble(("✓ Ready to deploy ", "bold $success"), f"{counts}.")
+        warning_count = len(judgement.problems) + len(self._list_warnings(judgement.network))
+        warnings = f" {plural(warning_count, 'warning')}." if warning_count else ""
+        sign = ("! Ready to deploy ", "bold $warning") if warnings else ("✓ Ready to deploy ", "bold $success")
+        return Content.assemble(sign, f"{counts}.", (warnings, "$warning"))
 
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters
@@ -189,7 +192,7 @@ class ReviewScreen(StepScreen):
             self._view = "changes"
             self._compare(network)
         elif self._view == "changes":
-            self._view = "document"
+            self._view = "needs"
 
     @work(exclusive=True, group="compare", description="compare")
     async def _compare(self, network: Network) -> None:
@@ -237,9 +240,7 @@ class ReviewScreen(StepScreen):
     # ------------------------------------------------------------ answers
 
     def _answer_options(self) -> list[Option]:
-        def fact(label: str, words: str) -> Facts | Entry:
-            if self.has_class("-tall") and not self.has_class("-narrow"):
-                return Entry(Content.styled(label, "$text-muted"), Content(words))
+        def fact(label: str, words: str) -> Facts:
             return Facts(Content(""), [(f"{label:<13}", words)])
 
         options = [
@@ -326,10 +327,18 @@ class ReviewScreen(StepScreen):
             return self._draw_changes(width)
         if self._view == "plan":
             return plan_summary.plan_graph(plan, width)
-        rows = {
-            str(self.draft.get(("clusters", i, "name"))): self.draft.facts(i) for i in range(len(self.draft.clusters))
-        }
-        return plan_summary.cluster_needs(plan, api.footprint(plan), rows, width, simulated=self.setup.is_simulated)
+        warnings = self._list_warnings(network)
+        return plan_summary.draw_summary(plan, api.footprint(plan), warnings, width, simulated=self.setup.is_simulated)
+
+    def _list_warnings(self, network: Network) -> list[str]:
+        """What may go wrong although the answers are valid."""
+        draft = self.draft
+        rows = {str(draft.get(("clusters", i, "name"))): draft.facts(i) for i in range(len(draft.clusters))}
+        is_tried, trials = judge_version(draft)
+        doubts = plan_summary.list_doubts(api.footprint(api.plan(network)), rows)
+        return (
+            doubts if is_tried or self.setup.is_simulated else [f"{PLATFORMS[draft.platform].title}: {trials}", *doubts]
+        )
 
     # ------------------------------------------------------------ deploying
 

@@ -23,9 +23,10 @@ class ServicesScreen(StepScreen):
 
     heading = "Options"
     section_id = "services"
-    low_drawing = 1
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+t", "try", "Test", id="services.try", tooltip="Test whether secrets and chart sources exist"),
+        Binding(
+            "ctrl+t", "try", "Test secrets", id="services.try", tooltip="Test whether secrets and chart sources exist"
+        ),
     ]
 
     def content(self) -> ComposeResult:
@@ -42,14 +43,14 @@ class ServicesScreen(StepScreen):
         fields = [field for group in self.section.groups(self.draft) for field in group.fields]
         tried = try_secrets(self.draft, fields)
         for path, problem in tried.items():
-            form.note(path, problem is None, problem or "found")
+            form.note(path, "ok" if problem is None else "failed", problem or "found")
         form.judge()
         charts = [field for field in fields if field.path[0] == "charts"]
         network = self.draft.judge().network
         if charts and network is not None:
             missing = await api.missing_charts(network)
             for field in charts:
-                form.note(field.path, not missing, missing[0] if missing else "all charts found")
+                form.note(field.path, "failed" if missing else "ok", missing[0] if missing else "all charts found")
             form.judge()
         if not tried and not charts:
             self.notify("There is nothing to test: no setting on this page refers to a secret or a chart source.")

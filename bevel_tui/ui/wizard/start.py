@@ -96,7 +96,7 @@ class StartScreen(BaseScreen):
         yield Static(Content(_WELCOME), id="welcome")
         with Horizontal(id="start"):
             ways = StartList(*self._list_options(), id="ways")
-            yield with_help(ways, "Click an entry, or choose it with Up and Down and press Enter.")
+            yield with_help(ways, "Enter or a click opens the entry. Up and Down choose another one.")
 
     def _possible_ways(self) -> list[str]:
         hooks = self.setup.hooks
@@ -105,7 +105,7 @@ class StartScreen(BaseScreen):
             *(["local"] if hooks.deploy is not None and self.setup.simulated is None else []),
         ]
         ways = [*(["new", *trials] if self._clusters else [*trials, "new"]), "open", "import"]
-        if hooks.dashboard is not None:
+        if hooks.dashboard is not None and (self._clusters or self.setup.simulated):
             ways.append("dashboard")
         if self._clusters:
             ways.append("adopt")
@@ -127,18 +127,17 @@ class StartScreen(BaseScreen):
     def _list_options(self) -> list[Option]:
         options = [_make_heading("Your networks", is_first=True)] if self._networks else []
         for network in self._networks:
-            state_style = theme_style(style(network.state))
-            title = Content.assemble((f"{glyph(network.state)} ", state_style), (clean(network.facts.name), "bold"))
-            answer = clean(network.answer).partition(";")[0]
-            if self.app.size.width >= 100:
-                prompt = Content.assemble("  ", title, (f"\n    {answer.partition(':')[0]}", "$text-muted"))
-            else:
-                below = clean(network.attention) or network.details
-                prompt = Content.assemble(
-                    self._draw_entry(title, ""),
-                    answer,
-                    (f"\n    {below}", state_style if network.attention else "$text-muted"),
+            headline = network.headline
+            state_style = theme_style(style(headline.state))
+            name = Content.assemble((f"{glyph(headline.state)} ", state_style), (clean(network.facts.name), "bold"))
+            prompt = Content.assemble(
+                "  ", name, " " * max(2, _TITLE_WIDTH - name.cell_length), (headline.word, state_style)
+            )
+            if self.app.size.width < 100:
+                below = (
+                    (clean(network.attention), state_style) if network.attention else (network.details, "$text-muted")
                 )
+                prompt = Content.assemble(prompt, f": {clean(headline.answer)}\n    ", below)
             options.append(Option(prompt, id=f"network-{network.facts.name}"))
         heading = ""
         for name in self._possible_ways():

@@ -29,7 +29,6 @@ def _sketch_network() -> Drawing:
             ClusterBox("east", east, gateway="gateway", domain="east.example.com"),
             ClusterBox("west", west, gateway="gateway", domain="west.example.com"),
         ),
-        caption="An example: four organizations, each with its own keys and nodes",
     )
 
 
@@ -44,6 +43,7 @@ def draw_way(way: Way, canvas: Canvas) -> list[Line]:
         lines += wrap(canvas, (f"{number}  ", "cyan"), step, hang=3)
     lines += [()] * (_MOST_STEPS + 2 - len(lines))  # the rest stays in place while the cursor moves
     lines += [*_draw_fact(canvas, "Needs", way.needs), *_draw_fact(canvas, "Command", way.command, "cyan"), (), ()]
+    lines.append((("An example of a network", "dim"),))
     return [*lines, *draw(_sketch_network(), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
 
 
@@ -61,9 +61,10 @@ def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
     """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
     from bevel_tui.views.network_list import draw_nodes
 
-    sign = (f"{glyph(network.state)} ", style(network.state))
-    lines: list[Line] = [(), *wrap(canvas, sign, (network.answer, "bold"))]
-    lines += wrap(canvas, "  ", (network.attention, style(network.state))) if network.attention else []
+    headline = network.headline
+    sign = (f"{glyph(headline.state)} {headline.word}", style(headline.state))
+    lines: list[Line] = [(), *wrap(canvas, sign, (f": {headline.answer}", "bold"))]
+    lines += wrap(canvas, "  ", network.attention or headline.reason) if network.attention or headline.reason else []
     lines += [canvas.fit((f"  {network.details}", "dim")), ()]
     lines += [*draw(network.drawing, Canvas(canvas.width, max(1, canvas.height * 2 // 5))).lines, ()]
     return [*lines, *draw_nodes(network.nodes, Canvas(canvas.width, canvas.height - len(lines)))]

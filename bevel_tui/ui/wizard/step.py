@@ -22,6 +22,7 @@ from bevel_tui.ui.palette import Command
 from bevel_tui.ui.widgets.dialog import Answer, Dialog, show_error
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.network_map import NetworkMap
+from bevel_tui.ui.wizard.preview import BESIDE_FROM, Preview
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.wizard import questions
@@ -36,6 +37,13 @@ class Steps(Widget):
         self._here = section_id
         #: the columns of each step
         self._spans: list[tuple[range, str]] = []
+        self._wrong: set[str] = set()
+
+    def mark_wrong(self, section_ids: set[str]) -> None:
+        """Say which steps have errors. Only the steps before the current one show that."""
+        if section_ids != self._wrong:
+            self._wrong = section_ids
+            self.refresh()
 
     def render(self) -> Content:
         """Draw all names if they fit."""
@@ -54,15 +62,16 @@ class Steps(Widget):
         column = 0
         position = [section.id for section in questions.SECTIONS].index(self._here)
         for index, section in enumerate(questions.SECTIONS):
-            title = f" {section.title}" if names or index == position else ""
+            title = section.title if names or index == position else str(index + 1)
             if index == position:
-                spans = [(f" {index + 1}{title} ", "bold $background on $primary")]
+                spans = [(f" {title} ", "bold $background on $primary")]
             elif index < position:
-                spans = [(f" {index + 1}", "bold $primary"), (f"{title} ", "")]
+                sign = (" ✗", "bold $error") if section.id in self._wrong else (" ✓", "$success")
+                spans = [sign, (f" {title} ", "")]
             else:
-                spans = [(f" {index + 1}{title} ", "$text-muted")]
+                spans = [(f" {title} ", "$text-muted")]
             width = sum(len(text) for text, _ in spans)
-            joint = "" if not index else " ─── " if self.size.width >= 100 else " "
+            joint = "" if not index else " ─── " if self.size.width >= 100 else "›"
             self._spans.append((range(column + len(joint), column + len(joint) + width), section.id))
             column += len(joint) + width
             parts += [(joint, "$primary" if index <= position else "$text-muted"), *spans]
@@ -87,8 +96,8 @@ class StepScreen(BaseScreen):
     """One step. `editing`: the review opened it, and Next returns there. `focus` is the field to start with."""
 
     section_id: ClassVar[str] = ""
-    #: lines for the drawing on a terminal with fewer than 30
-    low_drawing: ClassVar[int] = 4
+    #: lines for the drawing on a small terminal
+    low_drawing: ClassVar[int] = 0
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
         # takes precedence over the fields, in which Ctrl+E goes to the end of the line; the key End does that, too
@@ -125,12 +134,15 @@ class StepScreen(BaseScreen):
         return next(s for s in questions.SECTIONS if s.id == self.section_id)
 
     def body(self) -> ComposeResult:
+        self.set_class(self.app.size.width >= BESIDE_FROM, "-beside", update=False)
         with Vertical(id="page"):
             yield Steps(self.section_id)
-            drawing = NetworkMap(steady=True, placeholder="Your network appears here when you select a cluster.")
-            drawing.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
-            yield drawing
-            yield from self.content()
+            with Vertical(id="columns"):
+                preview = Preview(self.low_drawing)
+                preview.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
+                yield preview
+                with Vertical(id="questions"):
+                    yield from self.content()
             with Horizontal(id="buttons"):
                 yield StepButton("‹ Back", "back")
                 yield Static(id="between-buttons")
@@ -140,7 +152,7 @@ class StepScreen(BaseScreen):
     def _name_next_step(self) -> str:
         following = questions.SECTIONS[questions.SECTIONS.index(self.section) + 1 :]
         if not following:
-            return "Deploy ›"
+            return "Deploy… ›"
         return "To the review ›" if self.editing else f"Next: {following[0].title} ›"
 
     def ask(self) -> Static:
@@ -159,13 +171,13 @@ class StepScreen(BaseScreen):
         """Update everything outside the forms after a change."""
         self.header.network = str(self.draft.get(("name",))) if self.draft.clusters else ""
         self.header.simulated = self.setup.is_simulated
+        errors = self.draft.judge().errors
+        self.query_one(Steps).mark_wrong({questions.section_of(error, self.draft).id for error in errors})
         self._draw_network()
 
     def _draw_network(self) -> None:
-        height = self.app.size.height
-        self.query_one(NetworkMap).show_drawing(
-            describe_draft(self.draft), self.low_drawing if height < 30 else 5 if height < 36 else min(14, height // 5)
-        )
+        self.set_class(self.app.size.width >= BESIDE_FROM, "-beside")
+        self.query_one(Preview).show_network(describe_draft(self.draft))
 
     def on_resize(self) -> None:
         """Give the drawing its share of the new height."""

@@ -155,7 +155,7 @@ async def test_a_click_on_a_tab_shows_it() -> None:
     async with dashboard(Played(checked())) as (pilot, _):
         panel = pilot.app.screen.query_one("#below")
         title = picture(pilot.app).splitlines()[panel.region.y]
-        await pilot.click(panel, offset=(title.index("Connections"), 0))
+        await pilot.click(panel, offset=(title.index("Links"), 0))
         await settle(pilot)
         assert pilot.app.screen.query_one(ContentSwitcher).current == "matrix"
 

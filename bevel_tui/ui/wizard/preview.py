@@ -1,0 +1,60 @@
+"""The wizard's drawing of the network. A wide terminal has it beside the questions, with one cluster above the other."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.ui.widgets.network_map import NetworkMap
+from bevel_tui.views.drawing import Drawing, Part, Picture, draw
+from bevel_tui.views.text_width import Canvas, wrap
+
+#: the width of a terminal from which the drawing is beside the questions
+BESIDE_FROM = 120
+
+
+class Preview(NetworkMap):
+    """`low_lines` is the room above the questions on a narrow terminal. With 0, the drawing is hidden there."""
+
+    def __init__(self, low_lines: int) -> None:
+        super().__init__(placeholder="Select a cluster.")
+        self._low_lines = low_lines
+
+    @property
+    def _is_beside(self) -> bool:
+        return self.app.size.width >= BESIDE_FROM
+
+    def show_network(self, drawing: Drawing) -> None:
+        """Show the drawing where the terminal has room for it."""
+        lines_above = 7 if self.app.size.height >= 40 else self._low_lines
+        self.set_class(self._is_beside, "-beside")
+        self.border_title = "Preview, with suggested answers"
+        self.display = self._is_beside or bool(lines_above)
+        self.show_drawing(drawing, lines_above)
+
+    def _make_canvas(self) -> Canvas:
+        if not self._is_beside:
+            return super()._make_canvas()
+        return Canvas(max(20, self.content_region.width), max(1, self.content_region.height))
+
+    def _lay_out(self, canvas: Canvas, marked: Part | None) -> Picture:
+        clusters = self._drawing.clusters
+        caption = wrap(canvas, (self._drawing.caption, "dim"), hang=0)
+        share = (canvas.height - len(caption) - 1) // max(1, len(clusters))
+        if not self._is_beside or not clusters or share < 3:
+            return super()._lay_out(canvas, marked)
+        has_links = share > 4
+        picture = Picture([*caption, ()], {})
+        for index, cluster in enumerate(clusters):
+            if index and has_links:
+                picture.lines.append((("↕".center(canvas.width), "dim"),))
+            box = draw(
+                replace(self._drawing, clusters=(cluster,), caption=""), Canvas(canvas.width, share - has_links), marked
+            )
+            top = len(picture.lines)
+            for part, (lines, columns) in box.places.items():
+                picture.places[part] = (range(top + lines.start, top + lines.stop), columns)
+            picture.lines.extend(box.lines)
+        return picture
+
+    def _take_height(self, lines: int) -> None:
+        self.styles.height = "100%" if self._is_beside else max(lines, self._most_lines)
