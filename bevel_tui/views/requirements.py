@@ -21,11 +21,6 @@ def describe_requests(footprint: Footprint) -> str:
     return f"{cores}{footprint.memory / 2**30:.1f} GiB of memory" + (f"; {silent}" if silent else "")
 
 
-def describe_volumes(footprint: Footprint) -> str:
-    """The number of volumes and their size."""
-    return f"{footprint.volumes} ({footprint.gibibytes} GiB in total)" if footprint.storage else str(footprint.volumes)
-
-
 def list_requirements(footprints: Mapping[str, Footprint]) -> Iterator[str]:
     """A line for each cluster."""
     width = max(map(len, footprints), default=0)

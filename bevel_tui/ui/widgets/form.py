@@ -29,7 +29,7 @@ from bevel_tui.wizard.fields import Field
 from bevel_tui.wizard.questions import Group
 
 #: cells for a label and for a text field, as in wizard.tcss
-_LABEL_WIDTH, _INPUT_WIDTH = 22, 44
+_LABEL_WIDTH, _INPUT_WIDTH = 28, 44
 #: a state of `state_labels`, and a text
 Note = tuple[str, str]
 _PLACEHOLDERS = {
@@ -157,7 +157,7 @@ class FieldRow(Widget):
         is_wrong = self.has_class("-wrong")
         if self.field.question:
             return Content.styled(self.field.question, "bold $error" if is_wrong else "bold")
-        label = Content(f"  {self.field.label}").truncate(_LABEL_WIDTH, ellipsis=True)
+        label = Content(f"  {self.field.label}").truncate(_LABEL_WIDTH - 1, ellipsis=True)
         label = label.stylize("bold $error" if is_wrong else "bold" if self.has_focus_within else "$foreground")
         if not isinstance(self.control, TypedField):
             return label

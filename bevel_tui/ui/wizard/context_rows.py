@@ -178,4 +178,4 @@ def context_details(row: SurveyRow, *, low: bool) -> Facts:
         lines += [("TLS", "the kubeconfig disables certificate verification")]
     if low:  # the table has the others
         lines = [line for line in lines if line[0] not in ("server", "Kubernetes")]
-    return Facts(Content.styled(row.context, "bold"), [(label.ljust(20), text) for label, text in lines])
+    return Facts(Content.styled(row.context, "bold"), [(label.ljust(26), text) for label, text in lines])
