@@ -18,6 +18,10 @@ from textual.theme import Theme
 _CROSS = re.compile("(✗)")
 
 
+def _is_near(one: tuple[int, int, int], other: tuple[int, int, int]) -> bool:
+    return math.dist(one, other) < 3  # Textual rounds a theme's colours on their way into styles
+
+
 class FailureMarker(LineFilter):
     """Draws failures and warnings in bold with the most contrast, a failure's sign in reverse, and successes muted."""
 
@@ -30,11 +34,13 @@ class FailureMarker(LineFilter):
             (theme.error, strongest),
         )
         self._styles = {Color.parse(colour).rgb: style for colour, style in replacements if colour}
+        self._error = Color.parse(theme.error or theme.primary).rgb
+        self._badge = Style(bgcolor="#ffffff" if theme.dark else "#000000")
         self._cross = Style(reverse=True, bold=True)
 
     def _find_style(self, rgb: tuple[int, int, int]) -> Style | None:
         for known, style in self._styles.items():
-            if math.dist(known, rgb) < 3:  # Textual rounds a theme's colours on their way into styles
+            if _is_near(known, rgb):
                 return style
         return None
 
@@ -43,6 +49,9 @@ class FailureMarker(LineFilter):
         marked = []
         for text, style, control in segments:
             own = style or Style.null()
+            if own.bgcolor is not None and own.bgcolor.triplet and _is_near(own.bgcolor.triplet, self._error):
+                marked.append(Segment(text, own + self._badge, control))
+                continue
             triplet = own.color.triplet if own.color is not None else None
             own += self._find_style(triplet) if triplet is not None else None
             marked += [

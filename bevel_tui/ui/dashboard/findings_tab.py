@@ -68,10 +68,11 @@ class FindingsTab(Vertical):
         problem = merge_equal(map(from_finding, group))[0]
         lines = draw_problem(problem, canvas, evidence=is_tall)
         kinds = Counter(below.kind for each in group for below in diagnosis.consequences(each))
+        actions = () if self._source.readonly else self._source.actions(finding)
         facts = {
             "affects": ", ".join(f"{count} {kind}" for kind, count in kinds.items())
             + (". Space lists them" if kinds else ""),
-            "repair": "" if self._source.readonly or not self._source.actions(finding) else "press a",
+            "press a": actions[0].title if actions else "",
         }
         lines += [()] if is_tall else []
         lines += [canvas.fit((f"  {label + ':':<9}", "dim"), (text, "bold")) for label, text in facts.items() if text]

@@ -157,7 +157,7 @@ class DashboardScreen(NetworkScreen):
 
     def _draw_network(self, snapshot: Snapshot, overview: Overview) -> None:
         height = self.app.size.height
-        low_room = 4 if self.source.diagnosis.findings else 5  # cause and remedy come first
+        low_room = 3 if self.source.diagnosis.findings else 5  # cause and remedy come first
         drawing = describe_snapshot(snapshot, overview, self.source.diagnosis)
         self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
 
