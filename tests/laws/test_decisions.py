@@ -268,6 +268,17 @@ def test_no_command_changes_an_unrecorded_cluster(ledger, command, mix_up, site,
     assert not world.list_changed_clusters(proposal)
 
 
+def test_a_cluster_returns_from_an_older_backup():
+    world, network = deploy_in_turn(("besu",)), make_network("besu")
+    world.objects["backup"] = dict(world.objects["west"])
+    world.ways["east"] = "new-east"
+    world.restore(network, "east", "east")
+    assert world.deploy(network).error is None
+    world.ways["west"] = "new-west"
+    world.restore(network, "backup", "west")
+    assert world.propose(network).error is None
+
+
 @ledgers
 def test_documented_operations_need_no_consent(ledger):
     world, network = deploy_in_turn((ledger,)), make_network(ledger)
@@ -311,7 +322,7 @@ def test_no_removal_costs_the_quorum_without_consent(ledger, leaving, is_stopped
 
 
 @pytest.mark.parametrize("failure", [Forbidden(Code.ACCESS_DENIED, "no"), NoAnswer(Code.CLUSTER_UNREACHABLE, "no")])
-@pytest.mark.parametrize("kind", ["Secret", "ConfigMap"])
+@pytest.mark.parametrize("kind", ["Secret", "ConfigMap", "Namespace"])
 def test_silence_is_never_taken_for_absence(kind, failure):
     world = deploy_in_turn(("besu",))
     world.failures["west", kind] = failure
