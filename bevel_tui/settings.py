@@ -18,7 +18,7 @@ from bevel_tui import locations
 from bevel_tui.key_bindings import ACTIONS, collide, complete_keymap, is_key, normalize_key
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import Model, Text
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, format_path, printable
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, format_path, printable
 from bevel_tui.records.text import spelling_suggestions, text_files
 from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read
 
@@ -78,7 +78,7 @@ def load(path: Path | None = None) -> Settings:
     raise BevelError(Code.SETTINGS_INVALID, f"{path} cannot be used", details=tuple(dict.fromkeys(lines)))
 
 
-def _check_keymap(keymap: Mapping[str, str]) -> Iterator[Problem]:
+def _check_keymap(keymap: Mapping[str, str]) -> Iterator[PresetProblem]:
     """Validate a keymap. Unknown names and keys are errors, and so is a key for two actions, whether the second one
     is in the keymap or a default that does not give way."""
     used_keys = [
@@ -109,7 +109,7 @@ def _check_keymap(keymap: Mapping[str, str]) -> Iterator[Problem]:
                 used_keys.append((action, normalize_key(key)))
 
 
-def _translate_problem(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Problem:
+def _translate_problem(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
     """Report a problem as for presets, without their schema."""
     path = tuple(e["loc"])
     if e["type"] == "extra_forbidden":

@@ -18,13 +18,13 @@ from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, r
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.labels import RESTORED, UNFINISHED, network_labels
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
 from bevel_tui.records.objects import ref_of
 from bevel_tui.records.steps import ObjectRef, SecretStep
 

@@ -18,7 +18,6 @@ from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, r
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.node_control import NodePods, StartedByOthers, run_while_stopped, start_node, wait_until_working
 from bevel_tui.clusters.node_roles import find_endorser
 from bevel_tui.clusters.node_stops import NodeStops
@@ -28,6 +27,7 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import network_labels
 from bevel_tui.survey.permissions import find_missing_rights
 
 #: callback for progress messages, a sentence each

@@ -13,12 +13,12 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.kube.exec_streams import CommandFailed, ExecStream
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.shell import kubectl
 

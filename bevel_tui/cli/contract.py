@@ -314,7 +314,7 @@ async def _deploy_contract(network: Network, source: ContractSource, given: dict
 def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: bool = False) -> None:
     from bevel_tui.output import ledger
     from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
     from bevel_tui.views.ledger_explorer import format_json_value
 
     paper = results(colour=given["color"])
@@ -326,4 +326,4 @@ def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: 
     for line in format_json_value(result.result).splitlines() if only_value else ():
         paper.line(line)
     if result.note:
-        Paper(sys.stderr).line(f"note: {result.note}")
+        TextStream(sys.stderr).line(f"note: {result.note}")

@@ -238,12 +238,12 @@ async def _start_local_clusters(preset: str, network: Network, emit: Callable[[A
     """
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.local.containers import start_clusters
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
     from bevel_tui.records.events import Notice
 
     def warn(text: str) -> None:
         if emit is None:
-            Paper(sys.stderr).line(text)
+            TextStream(sys.stderr).line(text)
         else:
             emit(Notice(time=time.time(), level="warning", text=text.removeprefix("warning: ")))
 

@@ -121,7 +121,7 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
     from bevel_tui import settings
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
@@ -131,7 +131,9 @@ def _open_screen(network: Network, arguments: LedgerArguments) -> int:
         kubeconfig=arguments.kubeconfig,
         channel=arguments.channel,
         organization=arguments.organization,
-        preset_option=f"--preset {Paper.preset_option}" if options.get_found_network() else Paper.preset_option,
+        preset_option=f"--preset {TextStream.preset_option}"
+        if options.get_found_network()
+        else TextStream.preset_option,
         find_simulated=partial(_has_simulated_cluster, network, arguments.kubeconfig),
     )
     with api.terminal_taken():

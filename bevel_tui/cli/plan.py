@@ -111,11 +111,11 @@ def plan(
 def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
     """Say on stderr what is open to strangers, because an unchanged preset leaves it so."""
     from bevel_tui.api.evidence import read_exposure_warnings
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
     from bevel_tui.views.problems import from_check, merge_equal
 
     warnings = asyncio.run(read_exposure_warnings(network, kubeconfig))
-    paper = Paper(sys.stderr)
+    paper = TextStream(sys.stderr)
     problems = [replace(from_check(warning), places=(warning.facts["organization"],)) for warning in warnings]
     for problem in merge_equal(problems):
         paper.problem(problem, evidence=False, heading=(f"warning [{problem.code}]: ", "yellow"))

@@ -17,13 +17,13 @@ from typing import Any
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import NETWORK
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.diagnosis.relations import autoscaling
 from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.kube.job_copies import copy_job
 from bevel_tui.kube.readiness import has_exited_successfully
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import Object, find_condition, get_name, get_pod_spec, get_spec, get_status
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.restricted_job import KEPT

@@ -15,7 +15,6 @@ from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import STOPPED
 from bevel_tui.clusters.node_roles import (
     START_REPORT,
     find_consensus_container,
@@ -25,6 +24,7 @@ from bevel_tui.clusters.node_roles import (
 )
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, get_name, get_namespace, has_ready_condition
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef

@@ -7,11 +7,12 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import JobFailed, name_job, require_job_rights, run_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
 from bevel_tui.reachability.probe_pod.job import ROLE, START
+from bevel_tui.records.labels import network_labels
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.restricted_job import SCRATCH, restricted_job
 
 
@@ -31,13 +32,13 @@ class ClusterPods:
     async def run(self, command: PodCommand) -> PodAnswer:
         """Create the Job, wait for its end, read its log and delete it."""
         if self._unwanted:
-            return PodAnswer(refused=self._unwanted)
+            return PodAnswer(problem=Problem(self._unwanted))
         access = self._clusters[command.cluster]
         try:
             await require_job_rights(access, command.namespace)
             return PodAnswer(await run_job(access, self._build_job(command), START + command.seconds))
         except JobFailed as failure:
-            return PodAnswer(refused=failure.problem.cause, remedy=failure.problem.remedy or None)
+            return PodAnswer(problem=failure.problem)
 
     def _build_job(self, command: PodCommand) -> dict[str, Any]:
         job = restricted_job(

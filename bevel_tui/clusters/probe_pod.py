@@ -9,15 +9,15 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import DENIED, JobFailed, delete_leftover_jobs, name_job, require_job_rights, run_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
 from bevel_tui.reachability.probe_pod.script import Question, read
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import get_spec
 
 #: maximum number of log lines; enough for 500 hosts with three lines each
@@ -44,18 +44,18 @@ def place_in(network: Network, cluster: str) -> Place | None:
 
 async def run_probe(
     access: Access, network: Network, place: Place, questions: Sequence[Question], *, patience: float
-) -> Look:
+) -> PodReport:
     """Run the probe in a pod. `patience` is the timeout of a connection in seconds.
 
     Errors of the cluster are not raised. `skipped` contains the reason instead.
     """
     started = time.perf_counter()
     policies = await _list_egress_policies(access, place.namespace)
-    base = Look(access.name, namespace=place.namespace, context=access.context, policies=policies)
+    base = PodReport(access.name, namespace=place.namespace, context=access.context, policies=policies)
 
-    def made(**fields: Any) -> Look:
+    def made(**fields: Any) -> PodReport:
         took = time.perf_counter() - started
-        return Look(
+        return PodReport(
             base.cluster, namespace=base.namespace, context=base.context, policies=policies, took=took, **fields
         )
 

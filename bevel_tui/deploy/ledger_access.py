@@ -12,7 +12,6 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.interfaces import Cluster, PlanLike
-from bevel_tui.clusters.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
@@ -30,6 +29,7 @@ from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.records.objects import Object, get_labels
 from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
 

@@ -7,16 +7,16 @@ from itertools import product
 
 from bevel_tui.clusters import jobs
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.probe_pod import place_in
-from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.kinds import known_resource
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import (
     AddressStep,
     DnsStep,

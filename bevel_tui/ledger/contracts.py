@@ -180,5 +180,5 @@ async def _open_contracts(
         try:
             yield access
         except LedgerUnreadable as refusal:
-            message = f"The ledger cannot be reached: {refusal.reason}."
-            raise BevelError(Code.ACCESS_DENIED, message, remedy=refusal.remedy) from None
+            message = f"The ledger cannot be reached: {refusal.problem.cause}."
+            raise BevelError(Code.ACCESS_DENIED, message, remedy=refusal.problem.remedy or None) from None

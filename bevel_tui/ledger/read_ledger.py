@@ -63,8 +63,10 @@ def _find_reader(network: Network) -> LedgerReader:
 
 
 def _describe_refusal(refusal: LedgerUnreadable) -> BevelError:
-    reason = refusal.reason[:1].upper() + refusal.reason[1:]
-    return BevelError(Code.ACCESS_DENIED, f"The ledger cannot be read: {reason}.", remedy=refusal.remedy)
+    reason = refusal.problem.cause[:1].upper() + refusal.problem.cause[1:]
+    return BevelError(
+        Code.ACCESS_DENIED, f"The ledger cannot be read: {reason}.", remedy=refusal.problem.remedy or None
+    )
 
 
 @asynccontextmanager

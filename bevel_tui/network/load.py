@@ -19,7 +19,7 @@ from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import Problem, YamlPath, format_path, printable
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, printable
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.text import spelling_suggestions, text_files
 from bevel_tui.records.text.strict_yaml_parser import Tree, YamlSyntaxError, read
@@ -123,7 +123,7 @@ def _parse_yaml(text: str, source: str) -> Tree:
     return tree
 
 
-def validate_data(data: dict[str, Any]) -> tuple[Network | None, list[Problem]]:
+def validate_data(data: dict[str, Any]) -> tuple[Network | None, list[PresetProblem]]:
     """The Network of a document that is plain data, or None, with all problems and warnings.
 
     This is for unfinished documents, as in a wizard: problems are returned with their paths, never raised.
@@ -196,12 +196,12 @@ def _decode_text(data: bytes, source: str) -> str:
 # ---------------------------------------------------------------- validating
 
 
-def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | None, list[Problem]]:
+def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | None, list[PresetProblem]]:
     """The Network, if the document is valid, and all problems. Invalid values are replaced, so that the rules can
     check the rest."""
     problems = list(tree.problems)
     if not isinstance(tree.data, dict):
-        problems.append(Problem("error", "type", (), "must be a mapping of `key: value` lines at the top level"))
+        problems.append(PresetProblem("error", "type", (), "must be a mapping of `key: value` lines at the top level"))
         return None, problems
     network, errors = _build_network(tree.data, folder)
     if network is not None:
@@ -246,7 +246,7 @@ def _do_overlap(first: YamlPath, second: YamlPath) -> bool:
     return first[:size] == second[:size]
 
 
-def _replace_invalid_values(data: dict[str, Any], refused: list[Problem]) -> dict[str, Any] | None:
+def _replace_invalid_values(data: dict[str, Any], refused: list[PresetProblem]) -> dict[str, Any] | None:
     """The document without invalid optional values, and with valid ones for some required fields. None if that is not
     possible."""
     patched: Any = _thaw_value(data)
@@ -295,11 +295,11 @@ def _freeze_value(value: Any) -> Any:
 # ---------------------------------------------------------------- messages
 
 
-def _format_problem(tree: Tree, problem: Problem) -> str:
+def _format_problem(tree: Tree, problem: PresetProblem) -> str:
     return f"{format_path(problem.path)} (line {tree.line(problem.path)}): {printable(problem.message, 2000)}"
 
 
-def _invalid_preset_error(source_name: str, tree: Tree, errors: list[Problem]) -> BevelError:
+def _invalid_preset_error(source_name: str, tree: Tree, errors: list[PresetProblem]) -> BevelError:
     ordered = sorted(set(errors), key=lambda p: (tree.line(p.path), format_path(p.path), p.message))
     lines = [_format_problem(tree, p) for p in ordered]
     if len(lines) > MAX_SHOWN:

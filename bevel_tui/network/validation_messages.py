@@ -15,7 +15,7 @@ from pydantic import ValidationError
 
 from bevel_tui.network import schema
 from bevel_tui.records import pods
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, printable
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, printable
 from bevel_tui.records.text.spelling_suggestions import find_nearest, format_value, suggest_word
 from bevel_tui.records.text.strict_yaml_parser import scalar
 
@@ -77,12 +77,14 @@ PATTERNS: dict[str, str] = {
 _SHOWN = {p for p in PATTERNS if PATTERNS[p] is _NAME or "DNS" in PATTERNS[p] or "range" in PATTERNS[p]}
 
 
-def translate_errors(errors: Iterable[Mapping[str, Any]], texts: Mapping[YamlPath, str] | None = None) -> list[Problem]:
+def translate_errors(
+    errors: Iterable[Mapping[str, Any]], texts: Mapping[YamlPath, str] | None = None
+) -> list[PresetProblem]:
     """Pydantic's `ValidationError.errors()` as problems, in the same order, without consequences of other errors.
 
     `texts` are numbers as the document writes them, by path.
     """
-    problems: list[Problem] = []
+    problems: list[PresetProblem] = []
     for e in errors:
         if _is_consequence(e):
             continue
@@ -143,7 +145,7 @@ def _advise_spelling(value: object, intended: object) -> str:
     return f"; write {format_value(intended)}"
 
 
-def without_echoes(found: list[Problem]) -> list[Problem]:
+def without_echoes(found: list[PresetProblem]) -> list[PresetProblem]:
     """Remove problems that a mistyped key explains: the intended field is reported as missing, or a rule needs it."""
     mistyped = {(*p.path[:-1], p.field) for p in found if p.code == "unknown-key" and p.field}
     return [p for p in found if ((*p.path, p.field) if p.code == "missing" else p.path) not in mistyped]
@@ -169,7 +171,7 @@ def path_of(loc: tuple[int | str, ...]) -> YamlPath:
     return path
 
 
-def _translate_error(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Problem:
+def _translate_error(e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
     path, kind = path_of(e["loc"]), e["type"]
     advice = _advise_spelling(e["input"], find_intended_value(e, texts))
     if path in texts and isinstance(e["input"], int | float):
@@ -197,7 +199,7 @@ def _describe_field(path: YamlPath) -> str:
     return f": {descriptions[0].rstrip('.')}" if descriptions else ""
 
 
-def _explain_unknown_key(path: YamlPath, e: Mapping[str, Any]) -> Problem:
+def _explain_unknown_key(path: YamlPath, e: Mapping[str, Any]) -> PresetProblem:
     parents = schema.at(path[:-1])
     key = str(path[-1])
     tag = e["loc"][len(path) - 1] if path[:-1] in TAGGED else None
@@ -217,7 +219,7 @@ def _explain_unknown_key(path: YamlPath, e: Mapping[str, Any]) -> Problem:
     )
 
 
-def _explain_tag(path: YamlPath, e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> Problem:
+def _explain_tag(path: YamlPath, e: Mapping[str, Any], texts: Mapping[YamlPath, str]) -> PresetProblem:
     field = TAGGED.get(path, "type")
     allowed_types = [
         c.strip().strip("'") for c in str(e.get("ctx", {}).get("expected_tags", "")).split(",") if c.strip()

@@ -7,7 +7,7 @@ import json
 import re
 
 from bevel_tui.diagnosis.certificate_list import SOON, Expiry, format_day
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.views.certificates import remaining
 from bevel_tui.views.state_labels import plural
@@ -31,7 +31,7 @@ def to_json(found: Expiry, within: float | None) -> str:
     return json.dumps({"version": JSON_VERSION, "missing": found.missing, "certificates": rows}, indent=2)
 
 
-def text(paper: Paper, found: Expiry, within: float | None) -> None:
+def text(paper: TextStream, found: Expiry, within: float | None) -> None:
     """A row for each certificate, the earliest end first. Then the Secrets that could not be read."""
     shown_certificates = found.certificates if within is None else found.within(within)
     rows = [_certificate_cells(certificate) for certificate in shown_certificates]

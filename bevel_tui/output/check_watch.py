@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from bevel_tui.output import checks
 from bevel_tui.output.choose_renderer import results as paper_of_results
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import about, ordered
 from bevel_tui.views.host_rows import is_bad
@@ -27,7 +27,7 @@ class CheckWatcher:
         colour: str = "auto",
         *,
         wide: bool = False,
-        paper: Paper | None = None,
+        paper: TextStream | None = None,
         now: Callable[[], float] = time.time,
     ) -> None:
         self._paper = paper or paper_of_results(colour=colour)

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
@@ -45,7 +45,9 @@ def counts_in_words(results: Iterable[CheckResult], only: Sequence[str] = _ORDER
     return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state] and state in only) or "none"
 
 
-def text(paper: Paper, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False) -> None:
+def text(
+    paper: TextStream, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False
+) -> None:
     """Print the answer, the table and the problems. `wide` prints each check instead."""
     if wide:
         _print_all(paper, results, simulated)
@@ -55,7 +57,7 @@ def text(paper: Paper, results: Sequence[CheckResult], *, simulated: Sequence[st
     paper.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each'}")
 
 
-def print_reachability(paper: Paper, results: Sequence[CheckResult]) -> None:
+def print_reachability(paper: TextStream, results: Sequence[CheckResult]) -> None:
     """Print the answer, the Ledger line, the table from the first origin with a failure, and the first problems."""
     canvas = Canvas(paper.width - 1 if paper.width else 79, unicode=paper.unicode)
     rows_by_origin = list_rows_by_origin(results)
@@ -111,7 +113,7 @@ def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list
     return [(), *wrap(canvas, *title), *(lines if rows else ()), ()]
 
 
-def _print_all(paper: Paper, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
+def _print_all(paper: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
     width = max((len(result.id) for result in results), default=0)
     for cluster in dict.fromkeys(result.cluster for result in results):
         paper.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
@@ -124,7 +126,7 @@ def _print_all(paper: Paper, results: Sequence[CheckResult], simulated: Sequence
     ledger_line(paper, results)
 
 
-def _print_result(paper: Paper, result: CheckResult, width: int) -> None:
+def _print_result(paper: TextStream, result: CheckResult, width: int) -> None:
     has_run = result.status != "skipped"
     took = f" ({1000 * result.duration:.0f} ms)" if has_run and result.duration else ""
     vantage = f" [from {result.vantage}]" if result.vantage != "here" else ""
@@ -140,7 +142,7 @@ def _print_result(paper: Paper, result: CheckResult, width: int) -> None:
         paper.line((f"    | {format_phases(result.phases)}", "dim"))
 
 
-def print_matrix(paper: Paper, results: Sequence[CheckResult]) -> None:
+def print_matrix(paper: TextStream, results: Sequence[CheckResult]) -> None:
     """Print the table of connections; nothing if no pod has tested. Long cluster names become numbers."""
     matrix = cells(results)
     if not matrix:
@@ -165,7 +167,7 @@ def print_matrix(paper: Paper, results: Sequence[CheckResult]) -> None:
         paper.line(*spans)
 
 
-def ledger_line(paper: Paper, results: Sequence[CheckResult]) -> None:
+def ledger_line(paper: TextStream, results: Sequence[CheckResult]) -> None:
     """Print whether the ledger works; nothing if no node was asked."""
     ledger_result = ledger(results)
     if ledger_result is not None:

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from typing import TextIO
 
 from bevel_tui.output.renderer import Renderer, render
-from bevel_tui.output.text_stream import Paper, is_dumb, is_terminal, wants_colour
+from bevel_tui.output.text_stream import TextStream, is_dumb, is_terminal, wants_colour
 
 __all__ = ["choose", "render", "results", "summarise"]
 
@@ -47,19 +47,21 @@ def choose(
             highlight=False,
             _environ={**size, "TERM": env.get("TERM", "")},
         )
-        return LiveView(console, unicode=Paper(err).unicode)
+        return LiveView(console, unicode=TextStream(err).unicode)
     from bevel_tui.output.lines import Lines
 
     return Lines(err, colour=coloured)
 
 
-def results(*, colour: str = "auto", stdout: TextIO | None = None, environ: Mapping[str, str] | None = None) -> Paper:
+def results(
+    *, colour: str = "auto", stdout: TextIO | None = None, environ: Mapping[str, str] | None = None
+) -> TextStream:
     """The stream for results: summary, checks, plan."""
     out = stdout or sys.stdout
-    return Paper(out, wants_colour(colour, out, os.environ if environ is None else environ))
+    return TextStream(out, wants_colour(colour, out, os.environ if environ is None else environ))
 
 
-def summarise(renderer: Renderer, paper: Paper, *, next_steps: Sequence[str] = ()) -> None:
+def summarise(renderer: Renderer, paper: TextStream, *, next_steps: Sequence[str] = ()) -> None:
     """Print the summary of a run. With JSON lines there is none, because stdout holds only objects."""
     from bevel_tui.output.summary import write
     from bevel_tui.views.state import RunView

@@ -9,7 +9,7 @@ from typing import Any
 
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.output.checks import describe_ledgers, ledger_line
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
@@ -40,7 +40,12 @@ def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Se
 
 
 def text(
-    paper: Paper, diagnosis: Diagnosis, *, looked_at: str, is_deployed: bool = True, ledgers: Sequence[CheckResult] = ()
+    paper: TextStream,
+    diagnosis: Diagnosis,
+    *,
+    looked_at: str,
+    is_deployed: bool = True,
+    ledgers: Sequence[CheckResult] = (),
 ) -> None:
     """Print each root cause with remedy and evidence, a line for each consequence, and the Ledger line of each network."""
     if not diagnosis.findings:
@@ -70,7 +75,7 @@ def _plural_word(word: str, count: int) -> str:
     return word if count == 1 else f"{word}s"
 
 
-def _print_cause(paper: Paper, number: int, problem: Problem) -> None:
+def _print_cause(paper: TextStream, number: int, problem: Problem) -> None:
     glyph = _GLYPH[problem.severity] if paper.unicode else "x"
     sign = (f"{glyph} {problem.severity}", _STYLE[problem.severity])
     paper.line(f"{number}. ", sign, " ", (problem.code, "bold"), f"  {few(problem.places, 3)}")
@@ -89,7 +94,7 @@ def _group_equal(roots: Sequence[Finding]) -> list[tuple[Problem, list[Finding]]
     ]
 
 
-def _print_consequences(paper: Paper, diagnosis: Diagnosis, finding: Finding, depth: int) -> None:
+def _print_consequences(paper: TextStream, diagnosis: Diagnosis, finding: Finding, depth: int) -> None:
     following = diagnosis.consequences(finding)
     arrow = "└" if paper.unicode else "-"
     for consequence in following[:_SHOWN]:

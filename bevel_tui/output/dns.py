@@ -6,7 +6,7 @@ import json
 import sys
 from collections.abc import Sequence
 
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.reachability.dns.record_formats import (
     FORMS,
     SINGLE_ZONE_FORMS,
@@ -26,7 +26,7 @@ from bevel_tui.views.state_labels import style
 JSON_VERSION = 1
 
 
-def print_table(paper: Paper, states: Sequence[DomainState]) -> None:
+def print_table(paper: TextStream, states: Sequence[DomainState]) -> None:
     """Print the records of each domain, and the current answer of each name server."""
     if not states:
         paper.line("This network has no gateway, so it needs no DNS records.")

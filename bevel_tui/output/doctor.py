@@ -5,13 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.survey import Answer
 from bevel_tui.views.state_labels import glyph, join_words, plural, style, word
 
 
-def text(paper: Paper, answers: Sequence[Answer]) -> None:
+def text(paper: TextStream, answers: Sequence[Answer]) -> None:
     """Print the answers by topic, each with its remedy if it needs one."""
     width = max((len(answer.subject) for answer in answers), default=0)
     for topic in dict.fromkeys(answer.topic for answer in answers):

@@ -6,7 +6,7 @@ import os
 import sys
 from typing import TextIO
 
-from bevel_tui.output.text_stream import Paper, wants_colour
+from bevel_tui.output.text_stream import TextStream, wants_colour
 from bevel_tui.records.errors import BevelError
 
 
@@ -15,6 +15,6 @@ def show(error: BevelError, stream: TextIO | None = None, *, colour: str = "auto
     from bevel_tui.views.problems import from_error
 
     target = stream if stream is not None else sys.stderr
-    paper = Paper(target, wants_colour(colour, target, os.environ))
+    paper = TextStream(target, wants_colour(colour, target, os.environ))
     heading = ("warning: ", "yellow") if is_warning else (f"error [{error.code}]: ", "bold red")
     paper.problem(from_error(error), heading=heading)

@@ -9,7 +9,7 @@ import json
 from typing import TextIO
 
 from bevel_tui.output.renderer import Renderer
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.events import AnyEvent
 
 
@@ -17,7 +17,7 @@ class JsonLines(Renderer):
     """Writes every event as a JSON object."""
 
     def __init__(self, stdout: TextIO) -> None:
-        self._paper = Paper(stdout)
+        self._paper = TextStream(stdout)
 
     def handle(self, event: AnyEvent) -> None:
         """Print an event as one line."""

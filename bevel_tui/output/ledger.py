@@ -6,7 +6,7 @@ import json
 from dataclasses import asdict
 from typing import Any
 
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
 from bevel_tui.views.ledger_explorer import (
@@ -30,13 +30,13 @@ def to_data(entry: LedgerBlock | LedgerTransaction | NodeHeight) -> dict[str, An
     return {"type": kinds[type(entry)], **asdict(entry)}
 
 
-def write_start(paper: Paper, network: str, platform: str) -> None:
+def write_start(paper: TextStream, network: str, platform: str) -> None:
     """Write the first JSON line, which has the version."""
     start = {"type": "ledger-started", "version": JSON_VERSION, "network": network, "platform": platform}
     paper.raw(json.dumps(start, separators=(",", ":")))
 
 
-def write_data(paper: Paper, entry: LedgerBlock | NodeHeight) -> None:
+def write_data(paper: TextStream, entry: LedgerBlock | NodeHeight) -> None:
     """Write an entry as a JSON line."""
     paper.raw(json.dumps(to_data(entry), separators=(",", ":")))
 
@@ -53,7 +53,7 @@ def to_document(view: LedgerView, network: str, platform: str) -> str:
     return json.dumps(document, indent=2)
 
 
-def write_heights(paper: Paper, view: LedgerView) -> None:
+def write_heights(paper: TextStream, view: LedgerView) -> None:
     """Write one line for each node."""
     rows = []
     for height in view.heights.values():
@@ -69,7 +69,7 @@ def write_heights(paper: Paper, view: LedgerView) -> None:
         paper.line(f"  {names}", (f"{sign:<9}", style(state)), f" {words}")
 
 
-def write_block(paper: Paper, block: LedgerBlock) -> None:
+def write_block(paper: TextStream, block: LedgerBlock) -> None:
     """Write a block, and a line for each of its transactions."""
     time = "" if block.time is None else f"{time_of_day(block.time, None)}  "
     paper.line((time, "dim"), (describe_block(block), "bold" if block.transactions else ""))
@@ -79,13 +79,13 @@ def write_block(paper: Paper, block: LedgerBlock) -> None:
         paper.line(f"  {name}{transaction.kind}", (f"  {result}" if result else "", "yellow"))
 
 
-def write_problem(paper: Paper, height: NodeHeight) -> None:
+def write_problem(paper: TextStream, height: NodeHeight) -> None:
     """Write a node that cannot be read any more."""
     text = f"{height.node} of {height.organization} in {height.cluster}: {height.problem}"
     paper.line((f"{glyph('failed', unicode=paper.unicode)} ", style("failed")), text)
 
 
-def write_entry(paper: Paper, entry: LedgerBlock | LedgerTransaction) -> None:
+def write_entry(paper: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
     """Write an opened block or transaction."""
     for line in list_details(entry):
         paper.line(*line, hang=len(line[0][0]))
@@ -96,7 +96,7 @@ def to_result_document(result: ContractResult) -> str:
     return json.dumps({"version": JSON_VERSION, "type": "contract-result", **asdict(result)}, indent=2)
 
 
-def write_contract_result(paper: Paper, result: ContractResult) -> None:
+def write_contract_result(paper: TextStream, result: ContractResult) -> None:
     """Write the result of a contract's deployment or transaction."""
     for line in list_contract_result(result):
         paper.line(*line, hang=len(line[0][0]))

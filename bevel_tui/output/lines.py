@@ -12,7 +12,7 @@ from typing import TextIO
 
 from bevel_tui import api
 from bevel_tui.output.renderer import Renderer
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.events import (
     AddressKnown,
     AnyEvent,
@@ -55,7 +55,7 @@ class Lines(Renderer):
     """Prints events to `stderr`. `zone` is the time zone of the times (None: the machine's)."""
 
     def __init__(self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None) -> None:
-        self._paper = Paper(stderr, colour)
+        self._paper = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
         self._width = 0

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.views.renewal import describe_renewal
 
 
-def line(paper: Paper, one: Renewal, *, as_json: bool) -> None:
+def line(paper: TextStream, one: Renewal, *, as_json: bool) -> None:
     """One line."""
     if as_json:
         paper.raw(one.model_dump_json())

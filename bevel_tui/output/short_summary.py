@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from bevel_tui.output.checks import counts_in_words
 from bevel_tui.output.summary import describe_verdict
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.host_rows import list_rows_by_origin
@@ -59,7 +59,7 @@ def is_short(view: RunView) -> bool:
 
 
 def write(
-    paper: Paper, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
+    paper: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
 ) -> None:
     """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(finished))
@@ -93,7 +93,7 @@ def write(
             paper.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
 
 
-def _describe_names(view: RunView, paper: Paper) -> list[str]:
+def _describe_names(view: RunView, paper: TextStream) -> list[str]:
     state, sentence = state_answer(list_rows_by_origin(view.checks))
     return [f"{glyph(state, unicode=paper.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
 

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.node_losses import list_node_losses
 from bevel_tui.output.checks import describe_ledgers, ledger_line
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.network import Network
@@ -20,7 +20,7 @@ from bevel_tui.views.state_labels import few, glyph, plural, style, word
 JSON_VERSION = 1
 
 
-def text(paper: Paper, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> None:
+def text(paper: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> None:
     """The verdict on each ledger, then a block for each cluster with a row for each organization. The last line counts the problems."""
     works = list_ledger_lines(snapshot)
     for name, platform in zip(found.networks, found.platforms, strict=True):
@@ -138,7 +138,7 @@ def _share_text(pair: tuple[int, int], what: str) -> str:
     return f"{f'{pair[0]}/{pair[1]}':>5} {what}" if pair[1] else f"{'-':>5} {what}"
 
 
-def _state_span(paper: Paper, state: str, width: int) -> tuple[str, str]:
+def _state_span(paper: TextStream, state: str, width: int) -> tuple[str, str]:
     return f"{glyph(state, unicode=paper.unicode)} {word(state):<{width}}", style(state)
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from bevel_tui.output import checks
 from bevel_tui.output.checks import counts_in_words, ledger_line
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
@@ -23,7 +23,7 @@ from bevel_tui.views.state_labels import Span, clean, few, glyph, plural, style,
 from bevel_tui.views.time_formats import duration
 
 
-def write(paper: Paper, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
+def write(paper: TextStream, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
     """Print the summary of a finished run. `next_steps` are commands.
 
     `is_short`: print only what went wrong, each cause once. Otherwise the summary has every step, endpoint and time.
@@ -58,7 +58,7 @@ def write(paper: Paper, view: RunView, *, next_steps: Sequence[str] = (), is_sho
 
 
 def closing(
-    paper: Paper, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
+    paper: TextStream, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
 ) -> None:
     """Print a short summary after a full screen has closed: the result, the files, and the next commands."""
     write(paper, view, is_short=True)
@@ -68,7 +68,7 @@ def closing(
     _print_next_steps(paper, lines(steps))
 
 
-def _print_missing_records(paper: Paper, view: RunView) -> None:
+def _print_missing_records(paper: TextStream, view: RunView) -> None:
     """Repeat the DNS records that somebody has to create. The messages about them are out of sight by now."""
     for event in view.list_missing_domains():
         if event.mode == "manual":
@@ -79,7 +79,7 @@ def _print_missing_records(paper: Paper, view: RunView) -> None:
                 paper.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
 
 
-def _print_next_steps(paper: Paper, next_steps: Sequence[str]) -> None:
+def _print_next_steps(paper: TextStream, next_steps: Sequence[str]) -> None:
     if next_steps:
         paper.line("")
         paper.line(("Next", "bold"))
@@ -87,13 +87,13 @@ def _print_next_steps(paper: Paper, next_steps: Sequence[str]) -> None:
             paper.line(f"  {step}")
 
 
-def describe_verdict(paper: Paper, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
+def describe_verdict(paper: TextStream, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
     """The sign and the sentence that begin every summary."""
     state, sentence = state_result(view, finished)
     return (f"{glyph(state, unicode=paper.unicode)} ", style(state)), (sentence, "bold")
 
 
-def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
+def _print_headline(paper: TextStream, view: RunView, finished: RunFinished) -> None:
     paper.line(*describe_verdict(paper, view, finished))
     if view.simulated:
         paper.line(f"  simulated clusters: {', '.join(view.simulated)}; no containers were started")
@@ -103,7 +103,7 @@ def _print_headline(paper: Paper, view: RunView, finished: RunFinished) -> None:
         paper.line(f"  placeholder charts: {plural(len(placeholders), 'release')}, named {names}")
 
 
-def _print_failures(paper: Paper, view: RunView, finished: RunFinished) -> None:
+def _print_failures(paper: TextStream, view: RunView, finished: RunFinished) -> None:
     for problem in list_run_problems(view):
         paper.line("")
         paper.problem(problem)
@@ -112,7 +112,7 @@ def _print_failures(paper: Paper, view: RunView, finished: RunFinished) -> None:
         paper.line(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
 
 
-def _print_failed_steps(paper: Paper, view: RunView, finished: RunFinished) -> None:
+def _print_failed_steps(paper: TextStream, view: RunView, finished: RunFinished) -> None:
     """The form of `-o plain`, which scripts search: each failed step, then ``cause:`` and ``remedy:``."""
     failed = [step for step in view.steps.values() if step.state in BAD]
     heading = ("  cause:  ", "")
@@ -140,7 +140,7 @@ def _add_code(problem: Problem) -> str:
     return f"{problem.cause} [{problem.code}]" if problem.code else problem.cause
 
 
-def _print_endpoints(paper: Paper, finished: RunFinished, *, simulated: bool) -> None:
+def _print_endpoints(paper: TextStream, finished: RunFinished, *, simulated: bool) -> None:
     if not finished.endpoints or finished.outcome not in ("ok", "unreachable"):
         return  # the addresses of a failed deployment are not useful
     paper.line("")
@@ -163,7 +163,7 @@ def _short_id(id_: str, cluster: str) -> str:
     return "/".join(parts[-2:])
 
 
-def table(paper: Paper, rows: Sequence[Sequence[str]], *, indent: int = 2) -> None:
+def table(paper: TextStream, rows: Sequence[Sequence[str]], *, indent: int = 2) -> None:
     """Print columns that are as wide as their widest cell. The last column has no limit."""
     from rich.cells import cell_len, set_cell_size
 
@@ -175,7 +175,7 @@ def table(paper: Paper, rows: Sequence[Sequence[str]], *, indent: int = 2) -> No
         paper.line(" " * indent + "  ".join([*cells, row[-1]]))
 
 
-def _print_times(paper: Paper, view: RunView, finished: RunFinished) -> None:
+def _print_times(paper: TextStream, view: RunView, finished: RunFinished) -> None:
     if not view.steps or not finished.duration:
         return
     paper.line("")

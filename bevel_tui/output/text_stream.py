@@ -49,7 +49,7 @@ _COMMAND = re.compile(r"\b(bevel-tui|kubectl|helm|curl|openssl|nsupdate) ")
 
 
 @dataclass(slots=True)
-class Paper:
+class TextStream:
     """A stream of lines. `colour`: write ANSI styles; `unicode`: use signs beyond ASCII.
 
     On a terminal, long lines are wrapped between words. Lines with a command are not wrapped, so that a copy has no
@@ -105,7 +105,7 @@ class Paper:
         except OSError as error:  # eNOSPC: the disk is full; EIO: the terminal is gone
             self._give_up()
             if self.stream is not sys.stderr and sys.stderr is not None:
-                Paper(sys.stderr).line(f"warning: the rest of the output cannot be written: {error.strerror}")
+                TextStream(sys.stderr).line(f"warning: the rest of the output cannot be written: {error.strerror}")
 
     def _span(self, span: Span | str) -> str:
         text, style = (span, "") if isinstance(span, str) else span

@@ -39,7 +39,7 @@ from bevel_tui.platforms.common.versions import version_facts
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import Problem, error, format_path
+from bevel_tui.records.preset_problem import PresetProblem, error, format_path
 from bevel_tui.records.steps import CheckStep, Endpoint, HandoffStep, ReleaseStep, Step
 
 #: nominal seconds for the check of a cluster
@@ -125,7 +125,7 @@ def refuse_new_network(network: Network, *, has_own_charts: bool = False) -> Non
         raise _refusal(network, errors)
 
 
-def _refusal(network: Network, errors: Sequence[Problem]) -> BevelError:
+def _refusal(network: Network, errors: Sequence[PresetProblem]) -> BevelError:
     return BevelError(
         Code.PRESET_INVALID,
         f"network {network.name} cannot be planned: {len(errors)} problem{'s' if len(errors) > 1 else ''}",

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from itertools import chain, zip_longest
 from typing import Literal
 
-from bevel_tui.reachability.check_kind import Verdict
+from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.streams import Target, connected
 
@@ -86,7 +86,7 @@ def find_winner(attempts: Sequence[Attempt]) -> Attempt | None:
     return next((attempt for attempt in attempts if attempt.outcome == "connected"), None)
 
 
-async def choice(targets: Sequence[Target]) -> Verdict:
+async def choice(targets: Sequence[Target]) -> CheckOutcome:
     """The result for several addresses. Failed addresses have their own checks."""
     by_address = {target.via: target for target in targets}
 
@@ -98,6 +98,6 @@ async def choice(targets: Sequence[Target]) -> Verdict:
     evidence = tuple(f"{number}. {attempt.words}" for number, attempt in enumerate(attempts, start=1))
     first = find_winner(attempts)
     if first is None:
-        return Verdict("skipped", "none of the addresses can be reached", evidence)
+        return CheckOutcome("skipped", "none of the addresses can be reached", evidence)
     summary = f"a client uses {first.address}, {1000 * first.ended:.0f} ms after the first attempt"
-    return Verdict("ok", summary, evidence, phases={"connect": first.ended}, addresses=(first.address,))
+    return CheckOutcome("ok", summary, evidence, phases={"connect": first.ended}, addresses=(first.address,))

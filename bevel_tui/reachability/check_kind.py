@@ -51,7 +51,7 @@ class CheckKind:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class CheckOutcome:
     """The verdict of one attempt. If it fails, `words` is also the reason for skipping dependent checks.
 
     `code` is one of the failure codes of the check's kind, or None if there is no problem. `facts` are compared

@@ -17,7 +17,7 @@ from functools import partial
 
 from bevel_tui.reachability import connection_probes, exposure_kinds
 from bevel_tui.reachability.address_choice import choice
-from bevel_tui.reachability.check_kind import Verdict, category_of
+from bevel_tui.reachability.check_kind import CheckOutcome, category_of
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
@@ -147,7 +147,7 @@ class _Run:
     ready: Ready | None = None
     objects: ObjectChecks = field(init=False)
     results: asyncio.Queue[CheckResult | None] = field(default_factory=asyncio.Queue)
-    _edges: dict[tuple[str, str], asyncio.Task[Verdict]] = field(default_factory=dict)
+    _edges: dict[tuple[str, str], asyncio.Task[CheckOutcome]] = field(default_factory=dict)
 
     async def all(self, endpoints: Sequence[Endpoint]) -> None:
         """Check every endpoint. The queue ends with None, also after an unexpected exception."""
@@ -173,7 +173,7 @@ class _Run:
     async def _check_endpoint(self, endpoint: Endpoint) -> None:
         await self._wait_for_start(endpoint)
         host, port = endpoint.host, endpoint.port
-        cause: Verdict | None = None
+        cause: CheckOutcome | None = None
         if not endpoint.exposed:
             await self._report_skipped("protocol", f"{endpoint.url} ({endpoint.service})", "inside the cluster only")
             return
@@ -233,11 +233,11 @@ class _Run:
             if endpoint.probe == self.nodes.probe:
                 await self._check_ledger(endpoint, target, spoke)
 
-    async def _check_ledger(self, endpoint: Endpoint, target: Target, spoke: Verdict) -> None:
+    async def _check_ledger(self, endpoint: Endpoint, target: Target, spoke: CheckOutcome) -> None:
         """A node's answers about its peers, and whether its chain grows."""
         await self._wait_for_start(None)  # its peers
 
-        async def knows(check: str, ask: Ask) -> Verdict:
+        async def knows(check: str, ask: Ask) -> CheckOutcome:
             verdict = await self._run_probe(check, endpoint, ask(endpoint, target, self._trust(endpoint)))
             if verdict.status != "warning":
                 return verdict
@@ -250,31 +250,31 @@ class _Run:
             *(self.edge(c, endpoint.url, partial(knows, c, ask), spoke, not spoke.passed) for c, ask in asks)
         )
 
-    async def _check_exposure(self, endpoint: Endpoint, target: Target) -> Verdict:
+    async def _check_exposure(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         """Whether a route answers administration. No answer proves nothing, and the check of the protocol reports it."""
         ask = self.exposure_probes[endpoint.probe]
         verdict = await self._run_probe(exposure_kinds.ROUTE, endpoint, ask(endpoint, target, self._trust(endpoint)))
         if verdict.status == "failed":
-            return Verdict("skipped", f"not checked: {verdict.words}", verdict.evidence)
+            return CheckOutcome("skipped", f"not checked: {verdict.words}", verdict.evidence)
         return replace(verdict, facts={**verdict.facts, "organization": endpoint.organization})
 
-    async def _check_protocol(self, endpoint: Endpoint, target: Target) -> Verdict:
+    async def _check_protocol(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         ask = self.probes[endpoint.probe].ask
         return await self._run_probe("protocol", endpoint, ask(endpoint, target, self._trust(endpoint)))
 
-    async def _check_connection(self, endpoint: Endpoint, target: Target) -> Verdict:
+    async def _check_connection(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         address = f"{target.via}:{target.port}"
 
-        async def connect() -> Verdict:
+        async def connect() -> CheckOutcome:
             verdict = await self._run_probe("tcp-connect", endpoint, connection_probes.tcp(target))
             if verdict.passed or endpoint.host not in self.names.only_inside:
                 return verdict
             summary = "this machine is outside the clusters' network, so only their pods can test the connection"
-            return Verdict("skipped", summary, (verdict.words,), code=_OUTSIDE)
+            return CheckOutcome("skipped", summary, (verdict.words,), code=_OUTSIDE)
 
         return await self.edge("tcp-connect", address, connect)
 
-    async def _check_name(self, endpoint: Endpoint, gateway: Verdict) -> Verdict:
+    async def _check_name(self, endpoint: Endpoint, gateway: CheckOutcome) -> CheckOutcome:
         """Whether the host leads to the gateway. An IP address needs no DNS."""
         host = endpoint.host
         if is_ip(host) or endpoint.address is not None:
@@ -287,19 +287,19 @@ class _Run:
             "dns-address", host, lambda: self.names.leads(host, resolution), resolution, not resolution.passed
         )
 
-    async def _zone(self, host: str) -> Verdict:
+    async def _zone(self, host: str) -> CheckOutcome:
         """The zone of a host. Hosts of the same zone share the check."""
         zone = await self.names.zone_of(host)
         if zone is None:
-            return Verdict("ok", "")
+            return CheckOutcome("ok", "")
         return await self.edge("dns-zone", zone.name or self.domain or host, lambda: self.names.zone(host))
 
-    async def _check_foreign_name(self, endpoint: Endpoint) -> Verdict:
+    async def _check_foreign_name(self, endpoint: Endpoint) -> CheckOutcome:
         """The addresses of a host in another operator's cluster. The gateway's addresses are unknown, so they are not
         compared."""
         host = endpoint.host
         if is_ip(host):
-            return Verdict("ok", host, addresses=(host,))
+            return CheckOutcome("ok", host, addresses=(host,))
         zone = await self._zone(host)
         return await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone, not zone.passed)
 
@@ -324,10 +324,10 @@ class _Run:
         self,
         check: str,
         target: str,
-        attempt: Callable[[], Awaitable[Verdict]],
-        before: Verdict | None = None,
+        attempt: Callable[[], Awaitable[CheckOutcome]],
+        before: CheckOutcome | None = None,
         skip: bool = False,
-    ) -> Verdict:
+    ) -> CheckOutcome:
         """The verdict for an edge. The first caller runs the check, all callers get the verdict, and one result is
         reported."""
         key = (check, target)
@@ -336,14 +336,14 @@ class _Run:
             self._edges[key] = asyncio.create_task(self._check_until_settled(check, target, attempt, reason))
         return await asyncio.shield(self._edges[key])
 
-    async def _report_skipped(self, check: str, target: str, reason: str) -> Verdict:
-        return await self.edge(check, target, _wait_for_ever, Verdict("skipped", reason), skip=True)
+    async def _report_skipped(self, check: str, target: str, reason: str) -> CheckOutcome:
+        return await self.edge(check, target, _wait_for_ever, CheckOutcome("skipped", reason), skip=True)
 
     async def _check_until_settled(
-        self, check: str, target: str, attempt: Callable[[], Awaitable[Verdict]], skipped: str | None
-    ) -> Verdict:
+        self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]], skipped: str | None
+    ) -> CheckOutcome:
         if skipped is not None:
-            verdict = Verdict("skipped", skipped)
+            verdict = CheckOutcome("skipped", skipped)
             self._tell(check, target, replace(verdict, words=f"not checked: {skipped}" if skipped else "not checked"))
             return verdict
         loop = asyncio.get_running_loop()
@@ -371,7 +371,7 @@ class _Run:
         self._tell(check, target, verdict)
         return verdict
 
-    def _tell(self, check: str, target: str, verdict: Verdict) -> None:
+    def _tell(self, check: str, target: str, verdict: CheckOutcome) -> None:
         if verdict.status == "ok" and not verdict.words:  # nothing to compare
             return
         self.results.put_nowait(
@@ -394,19 +394,19 @@ class _Run:
 
     # ------------------------------------------------------------ single attempts
 
-    async def _check_address(self) -> Verdict:
+    async def _check_address(self) -> CheckOutcome:
         if self.addresses:
-            return Verdict("ok", f"the gateway has {' '.join(self.addresses)}", (f"Service {self.service}",))
+            return CheckOutcome("ok", f"the gateway has {' '.join(self.addresses)}", (f"Service {self.service}",))
         summary = "the gateway has no address" if self.ports is not None else "the gateway's Service does not exist"
         code = "lb-no-address" if self.ports is not None else "lb-no-service"
-        return Verdict("failed", summary, (f"Service {self.service}",), self.remedies.address(), code=code)
+        return CheckOutcome("failed", summary, (f"Service {self.service}",), self.remedies.address(), code=code)
 
-    async def _check_port(self, port: int) -> Verdict:
+    async def _check_port(self, port: int) -> CheckOutcome:
         ports = self.ports or ()
         evidence = (f"Service {self.service} has ports {', '.join(map(str, sorted(ports))) or '(none)'}",)
         if port in ports:
-            return Verdict("ok", f"the Service exposes port {port}", evidence)
-        return Verdict(
+            return CheckOutcome("ok", f"the Service exposes port {port}", evidence)
+        return CheckOutcome(
             "failed",
             f"the Service does not expose port {port}",
             evidence,
@@ -414,22 +414,22 @@ class _Run:
             code="port-missing",
         )
 
-    async def _check_node_address(self, endpoint: Endpoint) -> Verdict:
+    async def _check_node_address(self, endpoint: Endpoint) -> CheckOutcome:
         """Whether an address in the ledger still belongs to one of the cluster's nodes."""
         host, evidence = endpoint.host, (f"nodes: {' '.join(self.addresses) or 'no read permission'}",)
         if normalize_address(host) in {normalize_address(address) for address in self.addresses}:
-            return Verdict("ok", f"{host} is a node's address", evidence, addresses=(host,))
+            return CheckOutcome("ok", f"{host} is a node's address", evidence, addresses=(host,))
         summary = f"{host} is not a node's address ({' '.join(self.addresses)})"
         if is_ip(host) and (endpoint.address is None or not self.addresses):
-            return Verdict("warning", summary, evidence, self.remedies.stated(host), addresses=(host,))
-        return Verdict("failed", summary, evidence, self.remedies.recorded(host))
+            return CheckOutcome("warning", summary, evidence, self.remedies.stated(host), addresses=(host,))
+        return CheckOutcome("failed", summary, evidence, self.remedies.recorded(host))
 
-    async def _tls(self, endpoint: Endpoint, target: Target) -> Verdict:
+    async def _tls(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         if endpoint.trust is not None and endpoint.id not in self.trust:
             ref, key = endpoint.trust
             summary = f"the CA certificate used for verification could not be read ({ref.kind} {ref.name}, key {key})"
             remedy, command = self.remedies.probe("trust", endpoint), self.remedies.command("trust", endpoint)
-            return Verdict("failed", summary, (), remedy, code="tls-trust", command=command)
+            return CheckOutcome("failed", summary, (), remedy, code="tls-trust", command=command)
         alpn = self.probes[endpoint.probe].alpn
         return await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
 
@@ -439,11 +439,11 @@ class _Run:
 
     async def _run_probe(
         self, check: str, endpoint: Endpoint, probe: Coroutine[object, object, ProbeResult]
-    ) -> Verdict:
+    ) -> CheckOutcome:
         try:
             observation = await probe
         except ProbeError as no:
-            return Verdict(
+            return CheckOutcome(
                 "failed",
                 no.words,
                 no.evidence,
@@ -453,7 +453,7 @@ class _Run:
                 command=self.remedies.command(no.kind, endpoint),
             )
         status: CheckStatus = "warning" if observation.warning else "ok"
-        return Verdict(
+        return CheckOutcome(
             status,
             observation.words,
             observation.evidence,
@@ -464,9 +464,9 @@ class _Run:
         )
 
 
-def _facts_of(verdict: Verdict) -> dict[str, str]:
+def _facts_of(verdict: CheckOutcome) -> dict[str, str]:
     return {**verdict.facts, **({"addresses": " ".join(verdict.addresses)} if verdict.addresses else {})}
 
 
-async def _wait_for_ever() -> Verdict:
+async def _wait_for_ever() -> CheckOutcome:
     raise AssertionError("a skipped check is not asked")

@@ -9,14 +9,14 @@ from typing import Literal
 #: the place in the document: keys and list positions
 YamlPath = tuple[str | int, ...]
 
-#: `Problem.code` of a part that deploys but cannot work. Only a network that already has it may keep it
+#: `PresetProblem.code` of a part that deploys but cannot work. Only a network that already has it may keep it
 UNUSABLE = "unusable"
 
 _WORD = re.compile(r"[\w./-]+")
 
 
 @dataclass(frozen=True, slots=True)
-class Problem:
+class PresetProblem:
     """A problem of a preset: an `error` or a `warning`. `code` is stable; `message` is one sentence.
 
     `field` is the field that a mapping lacks (code `missing`), or that a mistyped key resembles (`unknown-key`).
@@ -29,14 +29,14 @@ class Problem:
     field: str = ""
 
 
-def error(code: str, path: YamlPath, message: str, field: str = "") -> Problem:
+def error(code: str, path: YamlPath, message: str, field: str = "") -> PresetProblem:
     """A problem that stops a deployment."""
-    return Problem("error", code, path, message, field)
+    return PresetProblem("error", code, path, message, field)
 
 
-def warning(code: str, path: YamlPath, message: str) -> Problem:
+def warning(code: str, path: YamlPath, message: str) -> PresetProblem:
     """A problem that the user can accept."""
-    return Problem("warning", code, path, message)
+    return PresetProblem("warning", code, path, message)
 
 
 def format_path(path: YamlPath) -> str:

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
     Answers,
@@ -18,6 +17,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     parse_certificate,
 )
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import network_labels
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal

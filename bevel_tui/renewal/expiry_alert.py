@@ -11,13 +11,13 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ApiError, ref_of
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
 from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, OPERATOR
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import Object, get_labels, get_spec
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.decide.organization_certificates import OrganizationCertificates, read_expiry

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.renewal_records import Change
+from bevel_tui.records.labels import network_labels
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal

@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterable, Sequence
 from cryptography import x509
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.platforms.common.renewal.renewal_records import (
     EARLIER_SERIALS,
     REPLACED,
@@ -24,6 +23,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
 )
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.decide.organization_certificates import renewal_error

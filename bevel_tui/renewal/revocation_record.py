@@ -10,10 +10,10 @@ import json
 from functools import partial
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ref_of
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, Change
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.decide.user_states import RevocationRecord, find_record, is_published

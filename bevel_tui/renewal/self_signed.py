@@ -14,13 +14,13 @@ from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import StopSignal, evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import with_certificate
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, parse_certificate, subject_values
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal.certificate_readers import replace_readers
 from bevel_tui.renewal.decide.certificate_secrets import CertificateSecret

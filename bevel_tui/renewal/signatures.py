@@ -8,12 +8,12 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.renewal import signing_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.decide.organization_certificates import find_preparing_container, renewal_error

@@ -9,12 +9,12 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.renewal import vault_job
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.records.labels import network_labels
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
 from bevel_tui.renewal.organization_state import OrganizationRenewal

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from textual.content import Content
 
-from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap
 
 
 def yaml_content(text: str) -> Content:

@@ -15,9 +15,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.views.effects import list_signed_effects
-from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import Line, few
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.wizard import fields, tables
 from bevel_tui.wizard.answers import Draft
 from bevel_tui.wizard.proposals import role_field

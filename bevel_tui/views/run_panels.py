@@ -9,7 +9,6 @@ from dataclasses import replace
 from datetime import tzinfo
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import DnsWaiting
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.host_rows import list_rows_by_origin
@@ -19,15 +18,8 @@ from bevel_tui.views.run_parts import BAD, ClusterView, StepView, refused
 from bevel_tui.views.run_problems import draw_records, list_run_problems, list_step_problems
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, clean, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, draw_frame
-from bevel_tui.views.text_width import command as command  # noqa: PLC0414
-from bevel_tui.views.text_width import wrap as wrap  # noqa: PLC0414
+from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 from bevel_tui.views.time_formats import clock, duration, time_of_day
-
-
-def without_records(view: RunView) -> list[DnsWaiting]:
-    """See `RunView.list_missing_domains`."""
-    return view.list_missing_domains()
 
 
 def draw_needs(view: RunView, canvas: Canvas, *, keys: Line = (), dns_keys: Line = ()) -> list[Line]:

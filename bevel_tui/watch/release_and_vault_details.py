@@ -9,9 +9,9 @@ import asyncio
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.clusters.labels import read_stored_revisions
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.records.labels import read_stored_revisions
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_namespace, get_spec
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth
 from bevel_tui.records.steps import ObjectRef

@@ -10,7 +10,6 @@ import contextlib
 import time
 from collections.abc import Awaitable, Callable
 
-from bevel_tui.clusters.labels import HOME, NETWORK
 from bevel_tui.clusters.state.inventory import NETWORK_KEY
 from bevel_tui.clusters.state.recorded_state import group_records
 from bevel_tui.diagnosis.object_fields import containers
@@ -19,6 +18,7 @@ from bevel_tui.diagnosis.rules.dependencies import ROUTES
 from bevel_tui.diagnosis.suspects import Suspects
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import HOME, NETWORK
 from bevel_tui.records.objects import Object, get_spec, get_status
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
 from bevel_tui.watch import container_logs, release_and_vault_details

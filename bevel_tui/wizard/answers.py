@@ -18,7 +18,7 @@ from bevel_tui.network.save import to_tree
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.address_names import AUTO
 from bevel_tui.records.pods import merge_trees
-from bevel_tui.records.preset_problem import Problem, YamlPath, error
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.wizard import proposals
 from bevel_tui.wizard.fields import field
@@ -46,19 +46,19 @@ class Judgement:
     """The result of validation: the Network if there are no errors, and all problems."""
 
     network: Network | None
-    problems: tuple[Problem, ...]
+    problems: tuple[PresetProblem, ...]
 
-    def at(self, path: YamlPath) -> tuple[Problem, ...]:
+    def at(self, path: YamlPath) -> tuple[PresetProblem, ...]:
         """The problems of one field. For lists and mappings, also those of the values in them."""
         return tuple(p for p in self.problems if place(p)[: len(path)] == path)
 
     @property
-    def errors(self) -> tuple[Problem, ...]:
+    def errors(self) -> tuple[PresetProblem, ...]:
         """Problems that prevent a deployment."""
         return tuple(p for p in self.problems if p.severity == "error")
 
 
-def place(problem: Problem) -> YamlPath:
+def place(problem: PresetProblem) -> YamlPath:
     """The path of the field that a problem belongs to. For a missing value, the path where it should be."""
     return (*problem.path, problem.field) if problem.code == "missing" else problem.path
 

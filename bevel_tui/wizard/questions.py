@@ -12,7 +12,7 @@ from typing import Any
 from bevel_tui.network import schema
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.platforms.registry import platform as record_of
-from bevel_tui.records.preset_problem import Problem, YamlPath
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.wizard import tables
 from bevel_tui.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, Judgement, place
 from bevel_tui.wizard.fields import Field, field
@@ -328,7 +328,7 @@ def _unasked_paths(node: Any, path: YamlPath, asked_paths: set[YamlPath]) -> Ite
         yield from _unasked_paths(value, (*path, key), asked_paths)
 
 
-def section_of(problem: Problem, draft: Draft) -> Section:
+def section_of(problem: PresetProblem, draft: Draft) -> Section:
     """The section that can correct a problem: the first one with the field, else the one for this part of the preset."""
     path = place(problem)
     if problem.code == "domain-missing":
@@ -341,6 +341,6 @@ def section_of(problem: Problem, draft: Draft) -> Section:
     return next((s for s in SECTIONS if path and path[0] in s.roots), SECTIONS[-1])
 
 
-def errors_of(section: Section, draft: Draft, judgement: Judgement) -> tuple[Problem, ...]:
+def errors_of(section: Section, draft: Draft, judgement: Judgement) -> tuple[PresetProblem, ...]:
     """The errors that can be corrected in a section."""
     return tuple(problem for problem in judgement.errors if section_of(problem, draft).id == section.id)

@@ -18,12 +18,12 @@ from bevel_tui import api
 from bevel_tui.backup import volume_pod, volume_snapshots
 from bevel_tui.backup.encrypted_backup_file import Backup
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt, encrypt
-from bevel_tui.clusters.labels import STOPPED
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, Running, serve
 from tests.backup.snapshot_controller import VERSION, SnapshotController

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 
 FULL = Path("/dev/full")
 
@@ -54,7 +54,7 @@ class Broken(io.StringIO):
 @pytest.mark.parametrize("number", [errno.ENOSPC, errno.EIO])
 def test_full_disk_under_the_log_does_not_end_a_run(number: int, capsys: pytest.CaptureFixture[str]) -> None:
     stream = Broken()
-    paper = Paper(stream)
+    paper = TextStream(stream)
     paper.line("one")
     stream.error = OSError(number, os.strerror(number))
     paper.line("two")

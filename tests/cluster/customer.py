@@ -11,10 +11,10 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from bevel_tui.clusters.labels import HOME
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.external_dns_annotations import OLD_ANNOTATION
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.survey.providers import find_gateways
 from tests.adopt.installing import Person

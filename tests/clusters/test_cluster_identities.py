@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from bevel_tui.clusters.state.cluster_identities import KEY, describe_other_cluster, find_namesakes, recorded_uids
+from bevel_tui.plan.running.cluster_identities import KEY, describe_other_cluster, find_namesakes, recorded_uids
 
 RECORDED = {"east": "uid-1", "west": "uid-2"}
 

@@ -15,12 +15,12 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.cli.connect import write_files
-from bevel_tui.clusters.labels import FOR_CONTRACTS, MANAGED_BY
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.ethereum.account_libraries import Account
 from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import FOR_CONTRACTS, MANAGED_BY
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.service_backends import component_behind
 from bevel_tui.ui.app import BevelApp

@@ -34,8 +34,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.reachability.dns.updates import UpdateError, UpdateResult
 from bevel_tui.reachability.dns.wait import GateState
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
-from bevel_tui.reachability.probe_pod.script import Sight
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import AnyEvent, DnsRecord
 from bevel_tui.records.steps import (
@@ -639,10 +639,10 @@ class MemoryReach:
             remedy="Install it." if words else None,
         )
 
-    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> Look:
+    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> PodReport:
         self.resolving.append((access.name, tuple(names)))
         known = {name: () if name in self.unknown else ("203.0.113.7",) for name in names}
-        return Look(access.name, sight=Sight(known, complete=True), namespace=namespace)
+        return PodReport(access.name, sight=ProbeLog(known, complete=True), namespace=namespace)
 
     def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
         return ()

@@ -21,8 +21,8 @@ from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Probe
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
-from bevel_tui.reachability.probe_pod.script import Question, Sight
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import ProbeLog, Question
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, Expected, ObjectRef
 from tests.deploy.conftest import MemoryPlan
@@ -236,9 +236,9 @@ async def test_final_task_is_skipped_with_the_tasks_before_it() -> None:
 HOST, ADDRESS, NODE = "rpc.east.example.com", "192.0.2.1", "node-0.alpha.svc.cluster.local"
 
 
-def sight(word: str = "open", peers: int = 1) -> Sight:
+def sight(word: str = "open", peers: int = 1) -> ProbeLog:
     told = f'{{"result":{{"peers":{peers},"isSyncing":false}}}}'
-    return Sight({HOST: (ADDRESS,)}, {(HOST, 80, ADDRESS): word}, {}, True, {(NODE, 9933, "10.0.0.1"): told})  # type: ignore[dict-item]
+    return ProbeLog({HOST: (ADDRESS,)}, {(HOST, 80, ADDRESS): word}, {}, True, {(NODE, 9933, "10.0.0.1"): told})  # type: ignore[dict-item]
 
 
 @pytest.mark.parametrize(
@@ -256,7 +256,7 @@ def sight(word: str = "open", peers: int = 1) -> Sight:
 async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     world: Any,
     monkeypatch: pytest.MonkeyPatch,
-    sights: list[Sight],
+    sights: list[ProbeLog],
     retry: float,
     at: list[float],
     codes: set[str | None],
@@ -264,9 +264,9 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     """`check --wait`, and the end of a deployment: a resolver may remember a "no", a node may look for its peers."""
     loop, left, looked = asyncio.get_running_loop(), list(sights), []
 
-    async def looks(access: Access, *_: Any, patience: float) -> Look:
+    async def looks(access: Access, *_: Any, patience: float) -> PodReport:
         looked.append(loop.time())
-        return Look(access.name, left.pop(0), namespace="alpha")
+        return PodReport(access.name, left.pop(0), namespace="alpha")
 
     monkeypatch.setattr("bevel_tui.deploy.probe.reachability.run_probe", looks)
     rounds = CheckRounds(["east/check"])

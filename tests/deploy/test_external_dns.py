@@ -11,13 +11,13 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.state.removal_order import removal_needs
-from bevel_tui.deploy.decide.decision import Decision
 from bevel_tui.deploy.dns import dns_cleanup
 from bevel_tui.deploy.dns.external_dns import check_external_dns, find_missing_names, names_of
 from bevel_tui.deploy.permission_review import needed_permissions
 from bevel_tui.deploy.plan_diff import find_changes
 from bevel_tui.kube.client import ApiError
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.removal_order import removal_needs
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS, NEW_ANNOTATION, OLD_ANNOTATION, announced
 from bevel_tui.records.steps import DnsStep, ObjectRef
 from bevel_tui.survey.permissions import Need

@@ -7,9 +7,9 @@ from typing import Any, cast
 
 import pytest
 
-from bevel_tui.deploy.decide.decision import NOTHING
 from bevel_tui.deploy.install import handoff_step as handoff
 from bevel_tui.deploy.run.run_context import Effects, RunContext
+from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
 from tests.deploy.conftest import MemoryCluster

@@ -12,11 +12,11 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.release_revision import Record
 from bevel_tui.clusters.state import inventory
-from bevel_tui.deploy.decide.repair_table import TABLE, find_situation, hooks_of
 from bevel_tui.network.load import load
+from bevel_tui.plan.decide.repair_table import TABLE, find_situation, hooks_of
 from bevel_tui.records.events import AnyEvent
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import CheckStep, ReleaseStep
 from tests.deploy.recorded import Moment, PresetWorld, Recording, planned, references, started, virtual
 

@@ -7,13 +7,13 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.deploy.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from bevel_tui.network.load import parse
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, describe_deletions, is_harmless
 from bevel_tui.plan.decide.loss_gate import enforce, judge
+from bevel_tui.plan.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.state.fingerprints import contradicts, take_fingerprint
 from bevel_tui.plan.decide.loss_gate import TABLE, Cost, Refusal, Row, issue_permit, judge, make_error
+from bevel_tui.plan.running.fingerprints import contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import KeysStep

@@ -9,9 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.clusters.labels import DIGEST, NETWORK
-from bevel_tui.clusters.release_revision import Record
-from bevel_tui.deploy.decide.repair_table import (
+from bevel_tui.helm.driver import Operation
+from bevel_tui.plan.decide.repair_table import (
     FOREIGN_PENDING,
     TABLE,
     Hooks,
@@ -20,7 +19,8 @@ from bevel_tui.deploy.decide.repair_table import (
     hooks_of,
     to_forget,
 )
-from bevel_tui.helm.driver import Operation
+from bevel_tui.records.labels import DIGEST, NETWORK
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef
 
 NOW = 1_700_000_000.0

@@ -14,7 +14,6 @@ import pytest
 
 from bevel_tui import locations
 from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.labels import DIGEST
 from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -23,6 +22,7 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.decide.lost_keys import is_deployed
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
+from bevel_tui.records.labels import DIGEST
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 from bevel_tui.views.run_parts import refused
 from tests.faults.catalogue import fault

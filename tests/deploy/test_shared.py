@@ -11,7 +11,11 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.clusters.state.shared_gateways import (
+from bevel_tui.network.history import Past
+from bevel_tui.network.load import load, parse
+from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.shared_gateways import (
     Neighbour,
     OtherNetworks,
     join_shared_releases,
@@ -19,10 +23,6 @@ from bevel_tui.clusters.state.shared_gateways import (
     refuse_shared_domains,
     refuse_unenforced_ranges,
 )
-from bevel_tui.network.history import Past
-from bevel_tui.network.load import load, parse
-from bevel_tui.plan.build import build
-from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 

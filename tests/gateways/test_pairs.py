@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.clusters.state.shared_gateways import merge_ports_and_names
 from bevel_tui.diagnosis.rules.services_and_gateways import report_refused_routes
 from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.shared_gateways import merge_ports_and_names
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures

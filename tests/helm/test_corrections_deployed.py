@@ -11,10 +11,10 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy import entry_points
 from bevel_tui.deploy.backends import Backends
-from bevel_tui.deploy.decide.decision import list_available_corrections
 from bevel_tui.deploy.prepare import compare_deployment
 from bevel_tui.helm.release_charts import ReleaseCharts
 from bevel_tui.network.model import ChartSource, Network
+from bevel_tui.plan.decide.decision import list_available_corrections
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.corrections import Correction, mark_correction

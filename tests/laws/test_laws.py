@@ -12,7 +12,6 @@ import json
 
 import pytest
 
-from bevel_tui.deploy.decide.obsolete_releases import find_removal_steps
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.load import parse_stored
@@ -21,6 +20,7 @@ from bevel_tui.network.save import dump_record
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.destructive_changes import is_harmless
+from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.unapplied_changes import UNAPPLIED, list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.registry import PLATFORMS

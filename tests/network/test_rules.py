@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_S
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda.rules import find_name_problem
 from bevel_tui.platforms.ethereum import names as ethereum
-from bevel_tui.records.preset_problem import Problem
+from bevel_tui.records.preset_problem import PresetProblem
 from tests.gateways.pairs import make_pair
 from tests.network.documents import (
     BESU,
@@ -750,7 +750,7 @@ def test_errors_come_before_warnings() -> None:
 def test_any_network_can_be_judged_and_paths_lead_into_it(network: Network) -> None:
     document = network.model_dump(by_alias=True)
     for problem in problems(network):
-        assert isinstance(problem, Problem)
+        assert isinstance(problem, PresetProblem)
         assert problem.message
         assert "None" not in problem.message
         node: Any = document

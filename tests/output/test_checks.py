@@ -12,7 +12,7 @@ from bevel_tui.output import checks
 from bevel_tui.output.check_watch import CheckWatcher
 from bevel_tui.output.checks import cells, print_matrix
 from bevel_tui.output.junit import to_junit
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
 
 
@@ -49,7 +49,7 @@ RESULTS = (
 
 def shown(wide: bool = False) -> str:
     stream = io.StringIO()
-    checks.text(Paper(stream), RESULTS, wide=wide)
+    checks.text(TextStream(stream), RESULTS, wide=wide)
     return stream.getvalue()
 
 
@@ -88,7 +88,7 @@ def test_a_wide_matrix_numbers_its_columns():
     names = [f"cluster-with-a-long-name-{i}" for i in range(8)]
     stream = io.StringIO()
     print_matrix(
-        Paper(stream),
+        TextStream(stream),
         [result("cluster-path", to, f"{a} -> {to}", category="clusters", vantage=a) for a in names for to in names],
     )
     text = stream.getvalue()
@@ -110,7 +110,7 @@ def test_junit_is_what_build_servers_read():
 
 def test_watching_tells_only_what_changes():
     stream = io.StringIO()
-    watching = CheckWatcher(paper=Paper(stream), now=lambda: 0.0)
+    watching = CheckWatcher(paper=TextStream(stream), now=lambda: 0.0)
     watching.round(RESULTS)
     stream.truncate(0)
     stream.seek(0)
@@ -133,7 +133,7 @@ def test_watching_tells_only_what_changes():
 
 def test_nothing_is_written_without_a_look_from_inside():
     stream = io.StringIO()
-    print_matrix(Paper(stream), [BROKEN])
+    print_matrix(TextStream(stream), [BROKEN])
     assert stream.getvalue() == ""
 
 
@@ -146,8 +146,8 @@ def test_many_failures_fit_one_screen(cluster_count):
             results.append(result("dns-resolves", cluster, host, "failed", f"{host} does not resolve", **problem))
             results.append(result("protocol", cluster, f"{host}:443", "skipped", "not checked"))
     stream, wide = io.StringIO(), io.StringIO()
-    checks.text(Paper(stream, width=80), results)
-    checks.text(Paper(wide), results, wide=True)
+    checks.text(TextStream(stream, width=80), results)
+    checks.text(TextStream(wide), results, wide=True)
     assert len(stream.getvalue().splitlines()) < 24
     assert stream.getvalue().count("p0.c0.test does not resolve") == 1
     assert wide.getvalue().count("remedy") == 12 * cluster_count

@@ -21,7 +21,7 @@ from bevel_tui.output.jsonl import JsonLines
 from bevel_tui.output.lines import Lines
 from bevel_tui.output.live import LiveView
 from bevel_tui.output.renderer import Renderer
-from bevel_tui.output.text_stream import Paper, wants_colour
+from bevel_tui.output.text_stream import TextStream, wants_colour
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import EVENTS, RunFinished
 
@@ -219,7 +219,7 @@ def test_a_real_terminal_gets_its_cursor_back_after_sigint(tmp_path):
 
 def test_check_table_and_json(story):
     out = io.StringIO()
-    table(Paper(out), story.checks, simulated=("east",), wide=True)
+    table(TextStream(out), story.checks, simulated=("east",), wide=True)
     text = out.getvalue()
     assert text.splitlines()[0] == "east  simulated"
     assert "dns-resolves   validator-0rpc.east.example.com does not resolve: no such name (12 ms)" in text

@@ -11,7 +11,7 @@ import pytest
 
 from bevel_tui.output.lines import Lines
 from bevel_tui.output.summary import write
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import (
     CheckDone,
@@ -31,7 +31,6 @@ from bevel_tui.records.events import (
 )
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.next_steps import after
-from bevel_tui.views.run_panels import without_records
 from bevel_tui.views.state import RunView
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"
@@ -60,20 +59,20 @@ def test_golden_lines(story, state):
 @pytest.mark.parametrize("state", ["failed", "done"])
 def test_golden_summary(story, state):
     out = io.StringIO()
-    write(Paper(out), RunView.of(getattr(story, state)), next_steps=("bevel-tui check --preset besu.yaml",))
+    write(TextStream(out), RunView.of(getattr(story, state)), next_steps=("bevel-tui check --preset besu.yaml",))
     matches(f"summary-{state}", out.getvalue())
 
 
 def test_run_that_ends_without_records_repeats_them(story):
     finished = RunFinished(outcome="timed-out", exit_code=4, duration=90)
     view, out = RunView.of([*story.healthy_start, finished]), io.StringIO()
-    missing = any(without_records(view))
+    missing = any(view.list_missing_domains())
     steps = after(view.finished, "besu.yaml", records_missing=missing)
     assert [step.command for step in steps] == [
         "bevel-tui dns --preset besu.yaml",
         "bevel-tui deploy --preset besu.yaml",
     ]
-    write(Paper(out), view)
+    write(TextStream(out), view)
     assert "  *.east.example.com.  300  IN A  203.0.113.10\n" in out.getvalue()
 
 
@@ -82,7 +81,7 @@ def test_summary_marks_the_records_of_simulated_clusters(story, simulated):
     finished = RunFinished(outcome="interrupted", exit_code=130, duration=9)
     view, out = RunView.of([*story.healthy_start, finished]), io.StringIO()
     view.simulated = simulated
-    write(Paper(out), view)
+    write(TextStream(out), view)
     assert ("you do not need to create them" in out.getvalue()) == bool(simulated)
 
 
@@ -223,8 +222,8 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
     assert "[bold red]x[/]" in out.getvalue(), "brackets are text, not markup"
     view.apply(broken_off(ExitCode.FAILED, EVIL, EVIL))
     for writer in (
-        lambda o: write(Paper(o), view),
-        lambda o: table(Paper(o), view.checks),
+        lambda o: write(TextStream(o), view),
+        lambda o: table(TextStream(o), view.checks),
         lambda o: show(BevelError(Code.USAGE, EVIL, remedy=EVIL, details=(EVIL,)), o),
         lambda o: [JsonLines(o).handle(event) for event in evil_events()],
     ):
@@ -237,7 +236,7 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
 def test_an_encoding_without_glyphs_gets_ascii(story):
     raw = io.BytesIO()
     out = io.TextIOWrapper(raw, encoding="ascii")
-    paper = Paper(out)
+    paper = TextStream(out)
     write(paper, RunView.of(story.failed))
     paper.line("→")
     assert raw.getvalue().startswith(b"x Network supplychain")
@@ -248,7 +247,7 @@ def test_closed_pipe_ends_the_output_but_not_the_run():
     read, written = os.pipe()
     os.close(read)
     with open(written, "w") as out:  # noqa: PTH123 - a descriptor
-        paper = Paper(out)
+        paper = TextStream(out)
         paper.line("one")
         paper.line("two")
         assert paper.closed
@@ -263,5 +262,5 @@ def test_warnings_of_one_kind_are_printed_once():
     events = [CheckDone(result=result) for result in results]
     assert len(said(events).splitlines()) == 1
     out = io.StringIO()
-    write(Paper(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]))
+    write(TextStream(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]))
     assert out.getvalue().count("subject peer") == 1 and "and 9 more" in out.getvalue()

@@ -7,7 +7,7 @@ import io
 import pytest
 
 from bevel_tui.output import short_summary
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
 from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
@@ -38,7 +38,7 @@ def summarize(organizations, effects):
     finished = finished.model_copy(update={"endpoints": endpoints})
     view, stream = build_view([*events, *notices, finished]), io.StringIO()
     assert short_summary.is_short(view)
-    short_summary.write(Paper(stream), view, finished, [NextStep("Watch it", "bevel-tui dashboard")])
+    short_summary.write(TextStream(stream), view, finished, [NextStep("Watch it", "bevel-tui dashboard")])
     return stream.getvalue()
 
 

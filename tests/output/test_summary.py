@@ -7,7 +7,7 @@ import io
 import pytest
 
 from bevel_tui.output.summary import write
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.events import PlannedStep, RunFinished, RunStarted, StepFinished
 from bevel_tui.views.state import RunView
 
@@ -35,7 +35,7 @@ def test_a_network_that_runs_on_is_not_called_removed(kept_by: str | None, headl
     )
     view.apply(RunFinished(**common, outcome="ok", exit_code=0, duration=1.0))
     stream = io.StringIO()
-    write(Paper(stream), view)
+    write(TextStream(stream), view)
     assert headline in stream.getvalue()
 
 
@@ -59,7 +59,7 @@ def test_running_network_is_never_called_not_deployed(was_deployed: bool, headli
         RunFinished(**common, outcome="timed-out", exit_code=4, duration=1.0, error="x", was_deployed=was_deployed)
     )
     stream = io.StringIO()
-    write(Paper(stream), view)
+    write(TextStream(stream), view)
     assert headline in stream.getvalue()
 
 
@@ -70,6 +70,6 @@ def test_run_interrupted_before_its_first_step_changed_nothing() -> None:
     stopped = {"outcome": "interrupted", "exit_code": 130, "duration": 1.0, "error": "Stopped.", "code": "interrupted"}
     view.apply(RunFinished(**common, **stopped))
     stream = io.StringIO()
-    write(Paper(stream), view)
+    write(TextStream(stream), view)
     assert "Interrupted. Network n (besu) was not changed.\n" in stream.getvalue()
     assert "cause" not in stream.getvalue()

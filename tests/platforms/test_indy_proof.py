@@ -7,6 +7,7 @@ import pytest
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
 from bevel_tui.platforms.indy.transaction import WRITE, prove
+from bevel_tui.records.problem import Problem
 
 WRITTEN = ('Pool "proof" has been connected', "", "ledger nym did=...", "Nym request has been sent to Ledger.")
 #: two of five stewards had stopped
@@ -37,9 +38,9 @@ class Answers:
         (PodAnswer(NO_QUORUM), None, "ledger-refused-transaction", "Transaction response has not been received"),
         (PodAnswer(()), None, "ledger-refused-transaction", "the pod produced no output"),
         (PodAnswer(WRITTEN), PodAnswer(("NYM not found",)), "ledger-lost-transaction", "could not be read in west"),
-        (PodAnswer(WRITTEN), PodAnswer(refused="no pods"), None, "no pod could read it"),
+        (PodAnswer(WRITTEN), PodAnswer(problem=Problem("no pods")), None, "no pod could read it"),
         (
-            PodAnswer(refused="you have no permission to start a pod"),
+            PodAnswer(problem=Problem("you have no permission to start a pod")),
             None,
             None,
             "you have no permission to start a pod",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.platforms.ethereum import tessera_peers_check
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import MARK, read
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
@@ -34,7 +34,7 @@ ENDPOINTS = {
 }
 
 
-def look(cluster: str, **known: tuple[str, ...] | None) -> Look:
+def look(cluster: str, **known: tuple[str, ...] | None) -> PodReport:
     """What a pod of this cluster logs. None: the manager does not answer."""
     lines = []
     for organization, others in known.items():
@@ -42,7 +42,7 @@ def look(cluster: str, **known: tuple[str, ...] | None) -> Look:
         keys = ",".join(KEYS[other] for other in (organization, *(others or ())))
         told = "-" if others is None else f"own={KEYS[organization]},;known={keys},"
         lines.append(f"{MARK} health {host} 9080 10.0.0.1 {told}")
-    return Look(cluster, read([*lines, f"{MARK} end {len(lines)}"]), context="bevel-" + cluster)
+    return PodReport(cluster, read([*lines, f"{MARK} end {len(lines)}"]), context="bevel-" + cluster)
 
 
 def test_managers_that_know_all_others_are_well() -> None:
@@ -78,7 +78,7 @@ def test_a_certificate_without_its_manager_is_the_cause(names: str, renews: bool
 @pytest.mark.parametrize(("policies", "status"), [((), "failed"), (("deny-all",), "warning")])
 def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: tuple[str, ...], status: str) -> None:
     seen = look("west", carrier=None, store=())
-    shown = Look("west", seen.sight, policies=policies, context="bevel-west")
+    shown = PodReport("west", seen.sight, policies=policies, context="bevel-west")
     (found,) = tessera_peers_check.judge(shown, ENDPOINTS["west"], 2)
     assert (found.status, found.code) == (status, "ledger-silent-manager")
     assert found.target == "https://member-carrier-0.west.example.test"
@@ -87,6 +87,6 @@ def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: t
 
 
 def test_managers_are_not_judged_without_a_pod() -> None:
-    found = tessera_peers_check.judge(Look("west", skipped="no pods are wanted"), ENDPOINTS["west"], 2)
+    found = tessera_peers_check.judge(PodReport("west", skipped="no pods are wanted"), ENDPOINTS["west"], 2)
     assert {(result.status, result.summary) for result in found} == {("skipped", "not checked: no pods are wanted")}
-    assert tessera_peers_check.compare([Look("west", skipped="no pods are wanted")], ENDPOINTS, "west") == []
+    assert tessera_peers_check.compare([PodReport("west", skipped="no pods are wanted")], ENDPOINTS, "west") == []

@@ -14,8 +14,8 @@ from typing import Any, cast
 
 import pytest
 
-from bevel_tui.clusters.labels import NETWORK
 from bevel_tui.kube.client import KubeClient
+from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.steps import ObjectRef, PasswordsStep
 from bevel_tui.sandbox.apiserver import SimulatedCluster
 from bevel_tui.sandbox.assembly import Conductor

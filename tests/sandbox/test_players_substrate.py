@@ -12,7 +12,7 @@ from bevel_tui.platforms.common import base58
 from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.platforms.substrate.simulated.chain import PERIOD
 from bevel_tui.platforms.substrate.simulated.programs import is_peer_id, peer_id, public_of, ss58
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import read
 from bevel_tui.sandbox.workloads.fake_probe_pod import play
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
@@ -47,12 +47,12 @@ def test_addresses_and_ids_are_those_of_the_real_tools() -> None:
     assert base58.decode(base58.encode(b"\0\0abc")) == b"\0\0abc"
 
 
-async def look(run: Any, endpoints: list[Any]) -> Look:
+async def look(run: Any, endpoints: list[Any]) -> PodReport:
     """What the simulated probe's log says of the nodes."""
     log: list[str] = []
     arguments = [question.argument for question in health.questions(endpoints)]
     await play(run.box.world, run.box.world.sites[run.contexts[EAST]], {"args": arguments}, log.append)
-    return Look(EAST, read(log))
+    return PodReport(EAST, read(log))
 
 
 async def health_of(run: Any, endpoints: list[Any]) -> list[Any]:

@@ -23,8 +23,8 @@ import pytest
 import trustme
 import yaml
 
-from bevel_tui.clusters.labels import is_ours
 from bevel_tui.kube.client import KubeClient
+from bevel_tui.records.labels import is_ours
 
 pytestmark = [
     pytest.mark.sandbox,

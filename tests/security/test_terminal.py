@@ -21,7 +21,7 @@ from bevel_tui.output import changes, checks, errors, junit, live, summary
 from bevel_tui.output.jsonl import JsonLines
 from bevel_tui.output.lines import Lines
 from bevel_tui.output.live import frame
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
 from bevel_tui.views.state import RunView
@@ -94,7 +94,7 @@ def test_lines_and_summary(story: list[AnyEvent], colour: bool) -> None:
     view.close()
     harmless(out.getvalue(), colour=colour)
     ending = io.StringIO()
-    summary.write(Paper(ending, colour), view.view)
+    summary.write(TextStream(ending, colour), view.view)
     harmless(ending.getvalue(), colour=colour)
 
 
@@ -128,10 +128,10 @@ def test_checks_in_all_their_forms() -> None:
     ]
     for write in (checks.text, checks.print_reachability):
         out = io.StringIO()
-        write(Paper(out, False), results)
+        write(TextStream(out, False), results)
         assert not FORBIDDEN.search(out.getvalue())
     out = io.StringIO()
-    checks.text(Paper(out, False), results, wide=True)
+    checks.text(TextStream(out, False), results, wide=True)
     harmless(out.getvalue())
     document = junit.to_junit(results, network="n")
     ElementTree.fromstring(document)

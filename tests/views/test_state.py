@@ -14,7 +14,7 @@ from bevel_tui.output.jsonl import JsonLines
 from bevel_tui.output.lines import Lines
 from bevel_tui.output.live import frame
 from bevel_tui.output.summary import write
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
@@ -185,6 +185,6 @@ def test_no_sequence_of_events_breaks_a_view(events):
             renderer.tick(event.time)
         view.apply(event)
         frame(view, view.now, Canvas(40, 10))
-    write(Paper(out), view)
+    write(TextStream(out), view)
     shown = out.getvalue()
     assert not any(ord(c) < 32 and c != "\n" for c in shown)

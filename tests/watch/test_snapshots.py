@@ -14,7 +14,6 @@ import pytest
 import yaml
 
 from bevel_tui import api
-from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.kube import contexts as contexts_module
@@ -25,6 +24,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
 from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, Running, serve

@@ -7,11 +7,11 @@ import itertools
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.state.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
 from bevel_tui.network import load, save, shipped
 from bevel_tui.network import save as annotate
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.steps import Step
 from bevel_tui.records.survey import FoundGateway, SurveyRow

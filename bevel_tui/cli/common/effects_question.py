@@ -20,11 +20,11 @@ async def confirm_effects(
     question: str, network: Network, options: RunOptions, *, notes: Sequence[str] = (), remedy: str | None = None
 ) -> None:
     """Show what a deployment would do, and ask. Raises BevelError as `confirm` and `api.preview` do, and for a refusal."""
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
     from bevel_tui.views.effects import list_effect_lines
 
     if sys.stdin.isatty() and sys.stderr.isatty():
-        paper = Paper(sys.stderr)
+        paper = TextStream(sys.stderr)
         paper.line(f"Comparing network {network.name} with what runs...")
         preview = await api.preview(network, options)
         for line in list_effect_lines(preview):

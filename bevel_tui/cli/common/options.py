@@ -365,7 +365,7 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in
     from bevel_tui.network.recorded_domains import has_example_domains
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
     from bevel_tui.records.shell import quoted
 
     deployed = get_found_network()
@@ -379,7 +379,7 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
         network = _choose_clusters(network, local=local)
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     tail = repeat_options(own) + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
-    Paper.preset_option = f"{network.name}{tail}" if deployed is not None else f"--preset {quoted(preset)}{tail}"
+    TextStream.preset_option = f"{network.name}{tail}" if deployed is not None else f"--preset {quoted(preset)}{tail}"
     if deployed is not None:
         return network
     if not (decide and (network.has_undecided_domains or has_example_domains(network))):
@@ -440,9 +440,9 @@ def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool =
 
 
 def _write_note(text: str) -> None:
-    from bevel_tui.output.text_stream import Paper
+    from bevel_tui.output.text_stream import TextStream
 
-    Paper(sys.stderr).line(f"note: {text}")
+    TextStream(sys.stderr).line(f"note: {text}")
 
 
 def repeat_options(own: Iterable[str] = ()) -> str:

@@ -11,7 +11,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.output import diagnosis as diagnosis_text
 from bevel_tui.output import short_summary, summary
 from bevel_tui.output.choose_renderer import results
-from bevel_tui.output.text_stream import Paper
+from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
@@ -55,14 +55,14 @@ async def print_demo(network: Network, speed: float) -> int:
     return ExitCode.OK
 
 
-def print_next_steps(paper: Paper) -> None:
+def print_next_steps(paper: TextStream) -> None:
     """Say how to go on after the demo."""
     _print_heading(paper, "The simulated clusters are gone. Next:")
     for command, purpose in _NEXT:
         paper.line(f"  {command:<18} {purpose}")
 
 
-def _print_heading(paper: Paper, text: str) -> None:
+def _print_heading(paper: TextStream, text: str) -> None:
     paper.line("")
     paper.line((text, "bold"))
 

@@ -13,15 +13,16 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME
-from bevel_tui.clusters.state import cluster_identities, inventory, recorded_state
+from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.recorded_state import StoredHistory
 from bevel_tui.kube import contexts
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.plan.running import cluster_identities
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import get_metadata
 
 #: seconds for one context to respond

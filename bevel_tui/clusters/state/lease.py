@@ -25,10 +25,10 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME, network_labels, object_name
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import HOME, network_labels, object_name
 from bevel_tui.records.objects import Object, get_spec, parse_time
 from bevel_tui.records.steps import ObjectRef
 

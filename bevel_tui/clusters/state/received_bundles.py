@@ -17,9 +17,9 @@ from pydantic import ValidationError
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import HOME, network_labels, object_name
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, bundle_error
 from bevel_tui.clusters.state.inventory import ensure_home
+from bevel_tui.records.labels import HOME, network_labels, object_name
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef
 
 #: maximum bytes of all imported content of a network: a ConfigMap holds 1 MiB

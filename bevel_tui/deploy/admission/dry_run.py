@@ -161,7 +161,8 @@ class DryRun:
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
         why, remedy = f"the API server rejects them: {worst.message}", "Correct `pods` in the preset."
         if worst.refusal is not None:
-            why, remedy, arguments = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
+            explanation = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
+            why, remedy, arguments = explanation.cause, explanation.remedy, explanation.command
             if code == "POD-SCC":
                 remedy += f" To allow it, run: {kubectl(self.context)} -n {namespace} {arguments}"
             elif code == "POD-SECURITY":

@@ -17,7 +17,7 @@ from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import DnsStep, ObjectRef, ReleaseStep
 
 if TYPE_CHECKING:
-    from bevel_tui.reachability.probe_pod.cluster_paths import Look
+    from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 
 #: seconds for which a cluster's resolvers may cache a negative answer
 PATIENCE = 300.0
@@ -82,13 +82,13 @@ async def query_early(ctx: RunContext, cluster: str) -> None:
         _record_resolved(ctx, await _run_query(ctx, step))
 
 
-async def _run_query(ctx: RunContext, step: ReleaseStep) -> Look:
+async def _run_query(ctx: RunContext, step: ReleaseStep) -> PodReport:
     """Query all names that releases of the cluster wait for, in the namespace of `step`."""
     names = {name for release in _waiting_releases(ctx, step.cluster) for need in release.waits for name in need.names}
     return await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
 
 
-def _record_resolved(ctx: RunContext, look: Look) -> None:
+def _record_resolved(ctx: RunContext, look: PodReport) -> None:
     if look.sight is not None:
         ctx.dns.resolved_names[look.cluster] |= {name for name, addresses in look.sight.names.items() if addresses}
 

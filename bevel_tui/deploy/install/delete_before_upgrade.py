@@ -6,17 +6,17 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.clusters.release_revision import Record
 from bevel_tui.deploy.compare import changed_workloads
-from bevel_tui.deploy.decide.repair_table import Repair, to_forget
 from bevel_tui.deploy.install import aggregated_roles, immutable_fields
 from bevel_tui.deploy.install.api_outage import check_response
 from bevel_tui.deploy.install.immutable_fields import installed_objects
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.helm.driver import Operation
 from bevel_tui.helm.release_records import objects
+from bevel_tui.plan.decide.repair_table import Repair, to_forget
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import get_status
+from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 

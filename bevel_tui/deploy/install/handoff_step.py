@@ -7,7 +7,6 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import Access
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.clusters.private_material_filter import Material, extract, recode_data
 from bevel_tui.deploy.install.wait_for_bundle import wait_for_content
 from bevel_tui.deploy.run.run_context import RunContext
@@ -15,6 +14,7 @@ from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.plan.ownership import senders
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 

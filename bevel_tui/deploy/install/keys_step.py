@@ -10,10 +10,10 @@ import base64
 import secrets
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import KeysStep, ObjectRef
 

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import NamespaceStep, ObjectRef

@@ -12,13 +12,13 @@ from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from itertools import pairwise
 
 from bevel_tui.clusters.node_stops import NodeStops, StopReport
-from bevel_tui.deploy.decide.decision import may_change
-from bevel_tui.deploy.decide.obsolete_releases import PREFIX
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import is_stoppable, join_names
+from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ReleaseStep
@@ -38,7 +38,7 @@ async def order_node_changes(run: Run, ctx: RunContext, needs: Needs) -> Needs:
     if not changing and not leaving:
         return needs
     absent = [node for node, decision in decisions.items() if not decision.records]
-    steps = (*run.history.former_steps, *ctx.plan.steps)
+    steps = (*run.proposal.former_steps, *ctx.plan.steps)
     services = list_services(ctx.network, [*(node for node in nodes if node not in absent), *leaving])
     own_nodes = [node for node in decisions if is_stoppable(node)]
     lanes, down = await NodeStops(ctx.network, steps, ctx.clusters).plan_lanes(own_nodes)
@@ -64,8 +64,8 @@ async def order_node_changes(run: Run, ctx: RunContext, needs: Needs) -> Needs:
 
 def _list_leaving_nodes(run: Run) -> list[LedgerNode]:
     """The nodes that are removed after all other steps."""
-    late_ids = {step.id.removeprefix(PREFIX) for step in run.history.removals.late if step.managed}
-    former_state = run.history.former_state
+    late_ids = {step.id.removeprefix(PREFIX) for step in run.proposal.removals.late if step.managed}
+    former_state = run.proposal.former_state
     if not late_ids or former_state is None:
         return []
     return [node for node in list_ledger_nodes(former_state.applied) if node.id in late_ids and is_stoppable(node)]

@@ -8,9 +8,9 @@ from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import network_labels
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
+from bevel_tui.records.labels import network_labels
 from bevel_tui.records.steps import ObjectRef, Password, PasswordsStep
 
 #: clients must be given each new certificate, so it lasts long

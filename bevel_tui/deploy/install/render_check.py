@@ -13,9 +13,9 @@ from typing import NoReturn
 
 from bevel_tui.clusters import cluster_values, object_values
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.deploy.decide.decision import may_change
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.helm.driver import Operation
+from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
 

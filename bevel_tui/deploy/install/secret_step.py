@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.labels import is_ours, network_labels
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import Notice
+from bevel_tui.records.labels import is_ours, network_labels
 from bevel_tui.records.steps import ObjectRef, SecretStep
 
 

@@ -18,10 +18,10 @@ from typing import Literal
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import Cluster
-from bevel_tui.clusters.labels import REMINDED
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import is_being_deleted
+from bevel_tui.records.labels import REMINDED
 from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 

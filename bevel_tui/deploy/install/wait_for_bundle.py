@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-from bevel_tui.clusters.labels import HOME
 from bevel_tui.clusters.object_watches import Board
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.plan.ownership import run_needs, senders
 from bevel_tui.records.events import StepWaiting
+from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step
 
 

@@ -58,10 +58,12 @@ async def check_objects(network: Network, access: Access) -> AsyncIterator[Check
         )
         exposures = list(find_exposures(network, organization, objects))
         for exposure in exposures:
-            fields = {"summary": exposure.summary, "code": exposure.code, "evidence": exposure.evidence}
+            fields = {"summary": exposure.cause, "code": exposure.code, "evidence": exposure.evidence}
             # views keep one result for each check and target
             target = f"{result.target} ({exposure.code.removeprefix('exposure-')})"
-            yield result.model_copy(update={**fields, "target": target, "status": "warning", "remedy": exposure.remedy})
+            yield result.model_copy(
+                update={**fields, "target": target, "status": "warning", "remedy": exposure.remedy or None}
+            )
         unread_kinds = sorted(kinds.keys() - objects.by_kind.keys())
         if unread_kinds or not objects.workloads:
             reason = f"you may not list {', '.join(unread_kinds)}" if unread_kinds else "it has no nodes"

@@ -421,23 +421,23 @@ class LiveReach:
         ):
             yield result
 
-    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> cluster_paths.Look:
+    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> cluster_paths.PodReport:
         """Resolve these names in a pod in `namespace`."""
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
-            return cluster_paths.Look(access.name, skipped="the preset disables pods for checks (probe.pods)")
+            return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
         questions = [Question(name) for name in names]
         inside = replace(place, namespace=namespace)
         return await run_probe(access, self._network, inside, questions, patience=self._network.probe.timeout)
 
-    async def _run_probe(self, access: Access, questions: list[Question]) -> cluster_paths.Look:
+    async def _run_probe(self, access: Access, questions: list[Question]) -> cluster_paths.PodReport:
         if not self._network.probe.pods:
-            return cluster_paths.Look(access.name, skipped="the preset disables pods for checks (probe.pods)")
+            return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
         place = place_in(self._network, access.name)
         if place is None:
-            return cluster_paths.Look(access.name, skipped="none of your organizations is in this cluster")
+            return cluster_paths.PodReport(access.name, skipped="none of your organizations is in this cluster")
         if not questions:
-            return cluster_paths.Look(
+            return cluster_paths.PodReport(
                 access.name, namespace=place.namespace, skipped="none of the network's host names resolves"
             )
         return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)

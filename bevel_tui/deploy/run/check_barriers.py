@@ -12,7 +12,7 @@ import asyncio
 from collections.abc import Iterable
 
 from bevel_tui.reachability.ledger_check_verdict import Words, summarize_proof
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 
@@ -52,7 +52,7 @@ class CheckRounds:
         self.end = Barrier(members)
         self.repeated = Barrier(members)
         self._results: dict[tuple[str, str, str], CheckResult] = {}
-        self.looks: dict[str, Look] = {}
+        self.looks: dict[str, PodReport] = {}
         #: results from any vantage point
         self._ledger: dict[tuple[str, str, str, str], CheckResult] = {}
         #: endpoints by cluster, with the addresses that were found

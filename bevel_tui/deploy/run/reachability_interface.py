@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.checks import Ready
     from bevel_tui.reachability.dns.updates import UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
-    from bevel_tui.reachability.probe_pod.cluster_paths import Look
+    from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 
 
 class Reach(Protocol):
@@ -110,7 +110,7 @@ class Reach(Protocol):
         """
         ...
 
-    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> Look:
+    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> PodReport:
         """Resolve these names in a pod in `namespace`."""
         ...
 

@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.messages.quoted_message import Remedy
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.quantities import number
 
 
@@ -149,21 +150,16 @@ _ADVICE = {
 }
 
 
-class Explanation(NamedTuple):
-    """The reason for a refusal as a clause, the remedy, and the arguments for kubectl in the namespace."""
-
-    why: str
-    remedy: str
-    command: str
-
-
 def find_refusal(message: str) -> Refusal | None:
     """Return the kind of refusal in a message of the API server. None if it is unknown."""
     return next((refusal for refusal in _REFUSALS if refusal.words.search(message)), None)
 
 
-def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str = "default") -> Explanation:
-    """Explain a message that `refusal` matches. `account` is the ServiceAccount of the pod."""
+def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str = "default") -> Problem:
+    """Explain a message that `refusal` matches. `account` is the ServiceAccount of the pod.
+
+    The cause is a clause, and the command has only the arguments for kubectl in the namespace.
+    """
     match = refusal.words.search(message)
     parts = {
         "ns": namespace,
@@ -177,7 +173,9 @@ def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str
     parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
     raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
     remedy = _choose_remedy(refusal.code, parts, match[0] if match else "")
-    return Explanation(refusal.why.format(**parts), remedy, raised or refusal.look.format(**parts))
+    return Problem(
+        refusal.why.format(**parts), remedy, code=refusal.code, command=raised or refusal.look.format(**parts)
+    )
 
 
 def find_least_level(message: str) -> str:

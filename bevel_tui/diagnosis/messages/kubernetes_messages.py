@@ -7,7 +7,7 @@ The texts of events and statuses differ between versions, so each pattern in kno
 from __future__ import annotations
 
 import re
-from typing import Literal, NamedTuple
+from typing import Literal
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, UNKNOWN_NODE, Advice
@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entri
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, has_unexplained_words
 from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.shell import quoted
 
 #: subjects of messages: scheduling, pulling an image, creating or starting a container, mounting, attaching, a pod's
@@ -114,18 +115,6 @@ def extract_core_message(message: object) -> str:
     return f"{own_reasons[-1]}: … {ending.removeprefix('… ')}" if own_reasons else ending
 
 
-class Explanation(NamedTuple):
-    """The explanation of a message. `cause` completes a sentence, and `command` may be empty. `paraphrase` is the
-    cause without the words that are quoted because the entry does not explain them."""
-
-    code: str
-    cause: str
-    remedy: str
-    command: str
-    final: bool
-    paraphrase: str
-
-
 def explain(
     subject: Subject,
     message: str,
@@ -137,10 +126,13 @@ def explain(
     node: str = "",
     registry: str = _UNNAMED_REGISTRY,
     retry: str = "deploy again",
-) -> Explanation:
+    quotes: bool = True,
+) -> Problem:
     """Explain a message about an object. For an unknown message, the result contains its own text, with `code` and
     `remedy`. `node` is the affected node, if it is not the pod's. `registry` counts if the message names none.
-    `retry` is the step that tries a release again."""
+    `retry` is the step that tries a release again. `quotes`: the cause includes the words that no entry explains.
+
+    The cause completes a sentence, and the command has only the arguments for kubectl."""
     spec = get_spec(about)
     message = _ERRNO.sub("", message)
     names = {
@@ -151,13 +143,11 @@ def explain(
     }
     meaning_and_parts = find_meaning(subject, message)
     if meaning_and_parts is None:
-        return Explanation(
-            code,
+        return Problem(
             extract_core_message(message),
             find_remedy(message) or remedy,
-            _fill_command(command, {k: quoted(v) for k, v in names.items()}),
-            False,
-            extract_core_message(message),
+            code=code,
+            command=_fill_command(command, {k: quoted(v) for k, v in names.items()}),
         )
     known_meaning, parts = meaning_and_parts
     placeholders = {**names, "registry": registry, "retry": retry, **parts, "message": extract_core_message(message)}
@@ -165,13 +155,12 @@ def explain(
     if known_meaning.has_own_reason:
         known_remedy = _advise_on_failing_plugin(parts["why"], known_remedy)
     paraphrase = known_meaning.cause.format(**placeholders)
-    return Explanation(
-        known_meaning.code,
-        _add_unexplained_words(known_meaning, paraphrase, message),
+    return Problem(
+        _add_unexplained_words(known_meaning, paraphrase, message) if quotes else paraphrase,
         known_remedy,
-        _fill_command(known_meaning.command, {key: quoted(value) for key, value in placeholders.items()}),
-        known_meaning.is_final,
-        paraphrase,
+        code=known_meaning.code,
+        command=_fill_command(known_meaning.command, {key: quoted(value) for key, value in placeholders.items()}),
+        is_final=known_meaning.is_final,
     )
 
 

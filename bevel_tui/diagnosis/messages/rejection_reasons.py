@@ -3,23 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import NamedTuple
 
 from bevel_tui.diagnosis.knowledge.entries import Entry
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
-
-
-class Rejection(NamedTuple):
-    """The last rejection in the log of a server's pod. `remedy` is None if none is known for this reason."""
-
-    pod_name: str
-    line: str
-    reason: str
-    remedy: str | None
 
 
 def find_rejected_namespaces(findings: Iterable[Finding]) -> set[str | None]:
@@ -34,8 +25,8 @@ def select_rejections(lines: Iterable[str]) -> tuple[str, ...]:
     return tuple(line for line in lines if any(reason.pattern.search(line) for reason in reasons))
 
 
-def find_rejection(snapshot: ClusterSnapshot, client: Object, client_error: Entry) -> Rejection | None:
-    """The reason for the error of the pod `client`, from the log of another pod in its namespace."""
+def find_rejection(snapshot: ClusterSnapshot, client: Object, client_error: Entry) -> Problem | None:
+    """The reason for the error of the pod `client`, from the log of another pod in its namespace (`places`)."""
     if not client_error.reasons:
         return None
     for key, lines in snapshot.logs.items():
@@ -45,5 +36,10 @@ def find_rejection(snapshot: ClusterSnapshot, client: Object, client_error: Entr
         for line in reversed(lines):  # a failing client repeats its request, so its rejection is among the last ones
             for reason in client_error.reasons:
                 if match := reason.pattern.search(line):
-                    return Rejection(pod_name, line, match["reason"], reason.remedy or find_remedy(match["reason"]))
+                    return Problem(
+                        match["reason"],
+                        reason.remedy or find_remedy(match["reason"]) or "",
+                        places=(pod_name,),
+                        evidence=(line,),
+                    )
     return None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
@@ -131,7 +132,7 @@ def _pull_finding(
     pull_error = explanation.cause
     answer = _ANSWER.search(telling_message) if explanation.code == "POD-IMG-TIMEOUT" else None
     if answer is not None:
-        explanation = explanation._replace(remedy=_describe_answer(answer))
+        explanation = replace(explanation, remedy=_describe_answer(answer))
     if explanation.code == "POD-IMG-TIMEOUT" and not find_meaning("pull", telling_message):
         pull_error = (
             f"the node reports an error ({explanation.cause})"
@@ -163,7 +164,7 @@ def _pull_finding(
         ),
         evidence=evidence,
         command=command or None,
-        terminal=explanation.final and tries >= 2,
+        terminal=explanation.is_final and tries >= 2,
     )
 
 

@@ -193,10 +193,10 @@ def _log_finding(
     remedy = advise_on_full_disk(pod) if log_pattern.code == "PVC-FULL" else log_pattern.remedy
     evidence: tuple[str, ...] = (line,)
     if rejection := find_rejection(snapshot, pod, log_pattern):
-        quotation = quote(rejection.reason)
-        details = f" The log of {rejection.pod_name} gives the reason: {quotation}"
-        remedy = rejection.remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.pod_name}."
-        evidence = (line, rejection.line)
+        quotation = quote(rejection.cause)
+        details = f" The log of {rejection.places[0]} gives the reason: {quotation}"
+        remedy = rejection.remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.places[0]}."
+        evidence = (line, *rejection.evidence)
     described = groups.get("file") or target
     problem = f"Container {container}: {log_pattern.cause}" + (f" ({described})." if described else ".")
     return make_finding(

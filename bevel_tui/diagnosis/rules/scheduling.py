@@ -99,9 +99,10 @@ def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> It
             code="POD-SCHED",
             remedy=UNKNOWN_EVENT,
             command="describe nodes",
+            quotes=len(reasons) <= 1,  # several reasons each apply only to some of the nodes
         )
-        is_partial = len(reasons) > 1  # each reason only applies to some of the nodes
-        cause, remedy = explanation.paraphrase if is_partial else explanation.cause, explanation.remedy
+        is_partial = len(reasons) > 1
+        cause, remedy = explanation.cause, explanation.remedy
         blames: tuple[str, ...] = ()
         is_bound = _BOUND.search(message) is not None
         volume_conflict = _find_volume_conflict(snapshot, pod) if is_bound else None

@@ -212,7 +212,8 @@ def _refusal_finding(snapshot: ClusterSnapshot, kind: str, obj: Object, refusal:
     quotas = _describe_quotas(snapshot, object_namespace) if refusal.code == "QUOTA" else ()
     # a snapshot keeps the account in the workload's own spec
     account = str(get_spec(obj).get("serviceAccountName") or get_pod_spec(obj).get("serviceAccountName") or "default")
-    why, remedy, command = explain_refusal(refusal, message, object_namespace, account)
+    explanation = explain_refusal(refusal, message, object_namespace, account)
+    why, remedy, command = explanation.cause, explanation.remedy, explanation.command
     if refusal is _OTHER:
         remedy = find_remedy(message) or remedy
     elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):

@@ -25,7 +25,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import Problem, YamlPath, format_path, printable
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, printable
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.text import spelling_suggestions
 from bevel_tui.records.text.strict_yaml_parser import split_lines
@@ -283,7 +283,9 @@ def canonical(network: Network) -> Network:
     return network.model_copy(update=update)
 
 
-def _note_refusal(reading: Reading, origins: dict[YamlPath, Node], problem: Problem, built: dict[str, Any]) -> None:
+def _note_refusal(
+    reading: Reading, origins: dict[YamlPath, Node], problem: PresetProblem, built: dict[str, Any]
+) -> None:
     near = problem.path
     while near and near not in origins:
         near = near[:-1]

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.preset_problem import Problem, printable
+from bevel_tui.records.preset_problem import PresetProblem, printable
 
 #: rules about clusters that add nothing while an organization has no context
 ABOUT_CLUSTERS = frozenset(
@@ -23,7 +23,7 @@ _CONSEQUENCES = {
 _ROLES = {"orderers-missing": "orderers", "validators-missing": "validators", "channel-empty": "peers"}
 
 
-def without_consequences(problems: Iterable[Problem]) -> list[Problem]:
+def without_consequences(problems: Iterable[PresetProblem]) -> list[PresetProblem]:
     """The problems without those that only follow from another one."""
     all_problems = list(problems)
     causes = [_CONSEQUENCES[problem.code] for problem in all_problems if problem.code in _CONSEQUENCES]
@@ -34,7 +34,7 @@ def without_consequences(problems: Iterable[Problem]) -> list[Problem]:
     ]
 
 
-def explain_refusal(problem: Problem, preset: dict[str, Any], *, exact: bool) -> str:
+def explain_refusal(problem: PresetProblem, preset: dict[str, Any], *, exact: bool) -> str:
     """The text for a problem. `preset` is the document as plain data. `exact`: whether the note has the place of the
     value itself, so that the text need not repeat the name of the preset's field."""
     match problem.code:
@@ -71,7 +71,7 @@ def _has_any(preset: dict[str, Any], role: str) -> bool:
     return any(organization.get(field, {}).get(role) for organization in preset["organizations"])
 
 
-def _same_domain(problem: Problem, preset: dict[str, Any]) -> str:
+def _same_domain(problem: PresetProblem, preset: dict[str, Any]) -> str:
     second = preset["clusters"][problem.path[1]]
     first = next(cluster for cluster in preset["clusters"] if cluster.get("domain") == second["domain"])
     apart = "k8s.config_file differs" if first["context"] == second["context"] else "k8s.context differs"

@@ -18,7 +18,7 @@ from bevel_tui.network.model import Cluster, Network, Organization
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Writing, format_lookup
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.preset_problem import Problem, YamlPath, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, warning
 
 #: registries that Bevel's schema accepts
 _REGISTRY = re.compile(
@@ -32,7 +32,7 @@ class Exported:
     """A network.yaml. `lost_setting` are the settings that it lacks or has only as a placeholder."""
 
     text: str
-    lost: tuple[Problem, ...] = field(default=())
+    lost: tuple[PresetProblem, ...] = field(default=())
 
 
 def write_network_yaml(network: Network) -> Exported:
@@ -50,7 +50,7 @@ def write_network_yaml(network: Network) -> Exported:
     ]
     _note_lost_settings(writing)
     text = yaml.dump({"network": body}, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=1 << 16)
-    unique_losses: dict[tuple[YamlPath, str], Problem] = {(p.path, p.message): p for p in writing.lost}
+    unique_losses: dict[tuple[YamlPath, str], PresetProblem] = {(p.path, p.message): p for p in writing.lost}
     return Exported(_HEAD + text, tuple(unique_losses.values()))
 
 
@@ -249,6 +249,6 @@ def _note_lost_settings(writing: Writing) -> None:
         writing.lose(("clusters",), "are listed in the order in which organizations use them")
 
 
-def lost_setting(path: YamlPath, why: str) -> Problem:
+def lost_setting(path: YamlPath, why: str) -> PresetProblem:
     """A setting that network.yaml cannot hold."""
     return warning("not-in-network-yaml", path, why)

@@ -25,9 +25,9 @@ from bevel_tui.network.rules import (
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START
 from bevel_tui.platforms.registry import PLATFORMS, platform
-from bevel_tui.records.preset_problem import UNUSABLE, Problem
+from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem
 
-Rule = Callable[[Network], Iterator[Problem]]
+Rule = Callable[[Network], Iterator[PresetProblem]]
 
 _BEFORE: tuple[Rule, ...] = (
     *load_balancers.RULES,
@@ -56,18 +56,18 @@ _RUNNING = frozenset(
 )
 
 
-def is_refusal(problem: Problem) -> bool:
+def is_refusal(problem: PresetProblem) -> bool:
     """Whether no network can have this problem. A running network may keep what a new one cannot start or work with."""
     return problem.severity == "error" and problem.code not in (CANNOT_START, UNUSABLE)
 
 
-def problems(network: Network) -> list[Problem]:
+def problems(network: Network) -> list[PresetProblem]:
     """All problems: errors first, otherwise in the order of `rules_of`."""
     return list(_find_problems(network))
 
 
 @compute_once  # a preset is checked when it is read, and again when it is planned
-def _find_problems(network: Network) -> tuple[Problem, ...]:
+def _find_problems(network: Network) -> tuple[PresetProblem, ...]:
     all_problems = [
         _tolerate_running_names(network, problem)
         for rule in rules_of(network.platform.type)
@@ -76,7 +76,7 @@ def _find_problems(network: Network) -> tuple[Problem, ...]:
     return tuple(sorted(all_problems, key=lambda problem: problem.severity != "error"))
 
 
-def _tolerate_running_names(network: Network, problem: Problem) -> Problem:
+def _tolerate_running_names(network: Network, problem: PresetProblem) -> PresetProblem:
     """Turn an error about the names of an adopted organization into a warning, because it runs with these names."""
     match problem.path:
         case ("organizations",) if problem.code in _RUNNING and network.organizations[0].state == "existing":

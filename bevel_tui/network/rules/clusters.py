@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.registry import PLATFORMS, platform
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 
-def check_unique_clusters(network: Network) -> Iterator[Problem]:
+def check_unique_clusters(network: Network) -> Iterator[PresetProblem]:
     """Two entries must not share a name or a context: they would be one cluster with two inventories and gateways."""
     by_name: dict[str, int] = {}
     by_key: dict[tuple[str, str], str] = {}
@@ -31,7 +31,7 @@ def check_unique_clusters(network: Network) -> Iterator[Problem]:
         by_key.setdefault(key, cluster.name)
 
 
-def check_used_clusters(network: Network) -> Iterator[Problem]:
+def check_used_clusters(network: Network) -> Iterator[PresetProblem]:
     """Warn about a cluster without an organization, because bevel-tui installs nothing there."""
     used_clusters = {o.cluster for o in network.organizations}
     for i, cluster in enumerate(network.clusters):
@@ -43,7 +43,7 @@ def check_used_clusters(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_storage(network: Network) -> Iterator[Problem]:
+def check_storage(network: Network) -> Iterator[PresetProblem]:
     """Storage parameters need a provisioner. Without both, the settings of the cluster's default StorageClass apply."""
     for i, cluster in enumerate(network.clusters):
         if cluster.storage.parameters and not cluster.storage.provisioner:
@@ -59,7 +59,7 @@ def check_storage(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_addresses(network: Network) -> Iterator[Problem]:
+def check_addresses(network: Network) -> Iterator[PresetProblem]:
     """Only platforms whose nodes connect by IP address use the field `address`."""
     if platform(network.platform.type).nodes_by_address:
         return
@@ -74,7 +74,7 @@ def check_addresses(network: Network) -> Iterator[Problem]:
 MOST_ANNOTATIONS = 256 * 1024
 
 
-def check_annotations(network: Network) -> Iterator[Problem]:
+def check_annotations(network: Network) -> Iterator[PresetProblem]:
     """Kubernetes refuses a Service with longer annotations. [apimachinery: TotalAnnotationSizeLimitB]"""
     for i, cluster in enumerate(network.clusters):
         size = sum(len(key.encode()) + len(text.encode()) for key, text in cluster.gateway_annotations.items())

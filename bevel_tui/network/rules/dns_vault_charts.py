@@ -8,11 +8,11 @@ from urllib.parse import urlsplit
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 
-def check_rfc2136(network: Network) -> Iterator[Problem]:
+def check_rfc2136(network: Network) -> Iterator[PresetProblem]:
     """Mode rfc2136 needs a DNS server."""
     modes = {cluster.name: network.dns_mode(cluster) for cluster in network.clusters}
     wanting = [name for name, mode in modes.items() if mode == "rfc2136"]
@@ -26,7 +26,7 @@ def check_rfc2136(network: Network) -> Iterator[Problem]:
         yield warning("rfc2136-unused", ("dns", "rfc2136"), "no cluster uses mode rfc2136, so this has no effect")
 
 
-def external_dns(network: Network) -> Iterator[Problem]:
+def external_dns(network: Network) -> Iterator[PresetProblem]:
     """Settings for the installation of external-dns need its DNS mode."""
     if network.dns.external_dns is not None and all(network.dns_mode(c) != "external-dns" for c in network.clusters):
         yield warning(
@@ -44,7 +44,7 @@ _CHARTS_OWN = frozenset(
 _NEED_SECRET = {"azure": "azure.json", "cloudflare": "token", "rfc2136": "tsig-secret"}
 
 
-def check_external_dns_flags(network: Network) -> Iterator[Problem]:
+def check_external_dns_flags(network: Network) -> Iterator[PresetProblem]:
     """Report arguments with which external-dns exits. Its pod would never become ready, and the run would wait for
     DNS records in vain."""
     settings = network.dns.external_dns
@@ -86,7 +86,7 @@ def check_external_dns_flags(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_resolvers(network: Network) -> Iterator[Problem]:
+def check_resolvers(network: Network) -> Iterator[PresetProblem]:
     """Resolvers must be IP addresses, with or without a port."""
     for i, resolver in enumerate(network.dns.resolvers):
         if not _is_resolver_address(resolver):
@@ -119,7 +119,7 @@ def _read_host(url: str) -> str | None:
         return None
 
 
-def check_vault(network: Network) -> Iterator[Problem]:
+def check_vault(network: Network) -> Iterator[PresetProblem]:
     """The address of the Vault must be reachable for pods in every cluster, so it cannot be a loopback address."""
     if network.vault is None:
         return
@@ -156,7 +156,7 @@ def check_vault(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_urls(network: Network) -> Iterator[Problem]:
+def check_urls(network: Network) -> Iterator[PresetProblem]:
     """URLs must not contain a user name or password, because presets hold no secrets. The message does not repeat the
     URL."""
     stated_urls: list[tuple[YamlPath, str | None]] = [
@@ -173,7 +173,7 @@ def check_urls(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_empty_monitoring(network: Network) -> Iterator[Problem]:
+def check_empty_monitoring(network: Network) -> Iterator[PresetProblem]:
     """YAML reads a key with nothing below it as null. That leaves monitoring off, as it always has."""
     if network.monitoring is None and "monitoring" in network.model_fields_set:
         yield warning(

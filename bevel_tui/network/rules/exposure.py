@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS, platform
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 
-def check_open_organizations(network: Network) -> Iterator[Problem]:
+def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
     """Open organizations get a warning. Adopted ones cannot be closed, because their releases keep their values."""
     for index, organization in enumerate(network.organizations):
         path = ("organizations", index, "exposure")
@@ -28,7 +28,7 @@ def check_open_organizations(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_source_ranges(network: Network) -> Iterator[Problem]:
+def check_source_ranges(network: Network) -> Iterator[PresetProblem]:
     """Source ranges are a field of the gateway's Service, so they need a gateway that bevel-tui installs."""
     if not network.exposure.source_ranges or network.gateway.type == "none":
         return
@@ -42,7 +42,7 @@ def check_source_ranges(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_rpc(network: Network) -> Iterator[Problem]:
+def check_rpc(network: Network) -> Iterator[PresetProblem]:
     """JSON-RPC can be narrowed on platforms that support it, and only for closed organizations."""
     exposure, path = network.exposure, ("exposure", "rpc")
     if exposure.rpc_token is not None and exposure.rpc != "token":

@@ -9,7 +9,7 @@ from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records import address_names
 from bevel_tui.records.gateways.facts import GATEWAYS
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: Kubernetes' default range of node ports
 NODE_PORTS = range(30000, 32768)
@@ -33,7 +33,7 @@ NO_ZONES = {
 }  # fmt: skip
 
 
-def check_gateway_support(network: Network) -> Iterator[Problem]:
+def check_gateway_support(network: Network) -> Iterator[PresetProblem]:
     """The gateway must carry the platform's protocols, or be that of its charts."""
     gateway, served = network.gateway.type, platform(network.platform.type)
     possible = served.list_gateways()
@@ -46,7 +46,7 @@ def check_gateway_support(network: Network) -> Iterator[Problem]:
     yield error("gateway-platform", ("gateway", "type"), f"{gateway} does not work with {served.name}: {reason}")
 
 
-def none_is_one_cluster(network: Network) -> Iterator[Problem]:
+def none_is_one_cluster(network: Network) -> Iterator[PresetProblem]:
     """Without a gateway, only node ports connect clusters, and only some platforms use them."""
     used = {o.cluster for o in network.organizations}
     served = platform(network.platform.type)
@@ -59,7 +59,7 @@ def none_is_one_cluster(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_domains(network: Network) -> Iterator[Problem]:
+def check_domains(network: Network) -> Iterator[PresetProblem]:
     """With a gateway, each cluster needs its own domain. Networks whose nodes connect by IP address have no names."""
     served = platform(network.platform.type)
     if served.nodes_by_address:
@@ -98,7 +98,7 @@ def check_domains(network: Network) -> Iterator[Problem]:
         clusters_by_domain.setdefault(cluster.domain, cluster.name)
 
 
-def check_domain_zones(network: Network) -> Iterator[Problem]:
+def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
     """The cluster's domain must be one below which the user can create records."""
     if network.gateway.type == "none" or platform(network.platform.type).nodes_by_address:
         return
@@ -113,7 +113,7 @@ def check_domain_zones(network: Network) -> Iterator[Problem]:
                 )
 
 
-def check_existing_gateway(network: Network) -> Iterator[Problem]:
+def check_existing_gateway(network: Network) -> Iterator[PresetProblem]:
     """The field `existing_gateway` names what the gateway's type has: a Gateway, or a Service and maybe a class."""
     is_attached = network.gateway.type == "gateway-api"
     needed, unused = ("name", "service") if is_attached else ("service", "name")
@@ -147,7 +147,7 @@ def check_existing_gateway(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_own_routes(network: Network) -> Iterator[Problem]:
+def check_own_routes(network: Network) -> Iterator[PresetProblem]:
     """Settings that the routes of bevel-tui, or a Gateway of another owner, cannot honour."""
     served = platform(network.platform.type)
     if not served.has_own_routes(network.gateway.type):
@@ -168,7 +168,7 @@ def check_own_routes(network: Network) -> Iterator[Problem]:
         yield error("gateway-setting", ("exposure", "rpc"), text)
 
 
-def check_edition(network: Network) -> Iterator[Problem]:
+def check_edition(network: Network) -> Iterator[PresetProblem]:
     """Only Ambassador has editions, and one of them needs a licence."""
     if "edition" not in network.gateway.model_fields_set:
         return
@@ -186,7 +186,7 @@ def check_edition(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_p2p_ports(network: Network) -> Iterator[Problem]:
+def check_p2p_ports(network: Network) -> Iterator[PresetProblem]:
     """The range of p2p ports must be valid and long enough. Raw TCP has no host name, so every node needs its own
     port at its gateway."""
     path = ("gateway", "p2p_ports")

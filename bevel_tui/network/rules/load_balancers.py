@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from bevel_tui.network.model import Network
-from bevel_tui.records.preset_problem import Problem, warning
+from bevel_tui.records.preset_problem import PresetProblem, warning
 
 #: Annotations of the cloud controllers of Alibaba, AWS, DigitalOcean, Hetzner, Linode, Naver, Oracle, OpenStack, Scaleway
 #: and Vultr. The clouds use similar names, so the patterns need no list of clouds.
@@ -31,7 +31,7 @@ def lacks_aws_internal(annotations: Mapping[str, str]) -> bool:
     return annotations.get(AWS_SCHEME) == "internal" and AWS_INTERNAL not in annotations and not is_for_other_controller
 
 
-def check_annotations(network: Network) -> Iterator[Problem]:
+def check_annotations(network: Network) -> Iterator[PresetProblem]:
     """Annotations need a Service that bevel-tui installs, and a load balancer that forwards connections unchanged."""
     for i, cluster in enumerate(network.clusters):
         path = ("clusters", i, "gateway_annotations")

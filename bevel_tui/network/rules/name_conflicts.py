@@ -11,7 +11,7 @@ from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.volumes import uses_cluster_class
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
 
 def path_of(position: int, release: NamedRelease) -> YamlPath:
@@ -19,7 +19,7 @@ def path_of(position: int, release: NamedRelease) -> YamlPath:
     return release.declared_at or ("organizations", position, "name")
 
 
-def check_unique_releases(network: Network) -> Iterator[Problem]:
+def check_unique_releases(network: Network) -> Iterator[PresetProblem]:
     """A release name must be unique in its namespace."""
     for i, organization in enumerate(network.organizations):
         releases_by_name: dict[str, NamedRelease] = {}
@@ -46,7 +46,7 @@ def _list_class_creators(network: Network) -> list[tuple[int, Organization]]:
     ]
 
 
-def check_storage_classes(network: Network) -> Iterator[Problem]:
+def check_storage_classes(network: Network) -> Iterator[PresetProblem]:
     """The StorageClass ``storage-<release>`` is cluster-scoped and belongs to its release. Helm refuses a second
     owner.
 
@@ -70,7 +70,7 @@ def check_storage_classes(network: Network) -> Iterator[Problem]:
                 )
 
 
-def storage_word(network: Network) -> Iterator[Problem]:
+def storage_word(network: Network) -> Iterator[PresetProblem]:
     """A release name must not contain `storage`: its volumes would request another StorageClass than the chart
     creates."""
     alias = platform(network.platform.type).storage_alias
@@ -88,7 +88,7 @@ def storage_word(network: Network) -> Iterator[Problem]:
                 break
 
 
-def check_unique_hosts(network: Network) -> Iterator[Problem]:
+def check_unique_hosts(network: Network) -> Iterator[PresetProblem]:
     """A host must lead to one backend. Only Fabric's hosts contain the namespace."""
     owners: dict[tuple[str, int], str] = {}
     ports = names_and_ports.p2p_ports(network)
@@ -105,7 +105,7 @@ def check_unique_hosts(network: Network) -> Iterator[Problem]:
                     )
 
 
-def check_preserved_names(network: Network) -> Iterator[Problem]:
+def check_preserved_names(network: Network) -> Iterator[PresetProblem]:
     """Preserved names and ports must belong to existing releases. Otherwise a deployment would install new ones."""
     for i, organization in enumerate(network.organizations):
         if not organization.release_names and not organization.release_ports:

@@ -13,7 +13,7 @@ from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.shared_names import LABEL
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.preset_problem import Problem, YamlPath, error
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
 
 HELM_RELEASE = 53
 HOST = 253
@@ -25,10 +25,10 @@ def derive_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
     yield from platform(network.platform.type).names().object_names(network, release)
 
 
-def check_release_lengths(network: Network) -> Iterator[Problem]:
+def check_release_lengths(network: Network) -> Iterator[PresetProblem]:
     """Report releases with a name that is too long: the worst one of each organization."""
     for i, organization in enumerate(network.organizations):
-        worst: tuple[int, Problem] | None = None
+        worst: tuple[int, PresetProblem] | None = None
         for release in names_and_ports.releases(network, organization):
             for kind, name, most in derive_names(network, release):
                 over = len(name) - most
@@ -50,7 +50,7 @@ def check_release_lengths(network: Network) -> Iterator[Problem]:
             yield worst[1]
 
 
-def check_host_lengths(network: Network) -> Iterator[Problem]:
+def check_host_lengths(network: Network) -> Iterator[PresetProblem]:
     """DNS allows 63 characters per label and 253 in total. Report one host for each organization."""
     ports = names_and_ports.p2p_ports(network)
     for i, organization in enumerate(network.organizations):

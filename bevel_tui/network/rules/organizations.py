@@ -9,7 +9,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.network_record import HOME
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: namespaces of Kubernetes, of gateways and of bevel-tui
@@ -26,7 +26,7 @@ RESERVED_NAMESPACES = {
 }
 
 
-def check_unique_organizations(network: Network) -> Iterator[Problem]:
+def check_unique_organizations(network: Network) -> Iterator[PresetProblem]:
     """Names of organizations must be unique, because MSP ids, releases, hosts and exchanged files contain them."""
     earlier_names: set[str] = set()
     for i, organization in enumerate(network.organizations):
@@ -39,7 +39,7 @@ def check_unique_organizations(network: Network) -> Iterator[Problem]:
         earlier_names.add(organization.name)
 
 
-def check_clusters(network: Network) -> Iterator[Problem]:
+def check_clusters(network: Network) -> Iterator[PresetProblem]:
     """The cluster of an organization must be in `check_clusters`."""
     cluster_names = [c.name for c in network.clusters]
     for i, organization in enumerate(network.organizations):
@@ -51,7 +51,7 @@ def check_clusters(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_namespaces(network: Network) -> Iterator[Problem]:
+def check_namespaces(network: Network) -> Iterator[PresetProblem]:
     """Each namespace can hold one organization, because the charts use fixed names (Service `ca`, release `genesis`,
     ConfigMap `besu-peers`)."""
     keys = {c.name: shared_names.cluster_key(c) for c in network.clusters}
@@ -76,7 +76,7 @@ def check_namespaces(network: Network) -> Iterator[Problem]:
         owners.setdefault(place, organization.name)
 
 
-def check_roles(network: Network) -> Iterator[Problem]:
+def check_roles(network: Network) -> Iterator[PresetProblem]:
     """Node counts must belong to the network's platform."""
     platform_record = platform(network.platform.type)
     fields = dict.fromkeys(record.roles_field for record in PLATFORMS.values())
@@ -90,7 +90,7 @@ def check_roles(network: Network) -> Iterator[Problem]:
                 )
 
 
-def check_subjects(network: Network) -> Iterator[Problem]:
+def check_subjects(network: Network) -> Iterator[PresetProblem]:
     """Subjects must be printable, and are used only on platforms whose certificates contain them."""
     for i, organization in enumerate(network.organizations):
         if organization.subject is None:
@@ -114,7 +114,7 @@ def check_subjects(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_managed(network: Network) -> Iterator[Problem]:
+def check_managed(network: Network) -> Iterator[PresetProblem]:
     """At least one organization must be managed."""
     if not any(o.managed for o in network.organizations):
         yield warning(

@@ -10,7 +10,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.pods import PUBLIC_REGISTRIES, RESOURCE_FIELDS, Pods, PodSettings, Resources, Role
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.quantities import quantity
 
 #: the names of refused values at any depth, and what to do instead
@@ -45,7 +45,7 @@ def _list_places(network: Network) -> Iterator[tuple[YamlPath, PodSettings]]:
         yield from (((*path, "roles", role), settings) for role, settings in pods.roles.items())
 
 
-def check_roles(network: Network) -> Iterator[Problem]:
+def check_roles(network: Network) -> Iterator[PresetProblem]:
     """Settings for a role that the network lacks have no effect."""
     stated_roles = [((*path, "roles", role), role) for path, pods in _list_pods(network) for role in pods.roles]
     if not stated_roles:
@@ -61,7 +61,7 @@ def check_roles(network: Network) -> Iterator[Problem]:
             yield warning("role-unused", path, message)
 
 
-def check_values(network: Network) -> Iterator[Problem]:
+def check_values(network: Network) -> Iterator[PresetProblem]:
     """Chart values must not change what bevel-tui relies on."""
     for path, pods in _list_pods(network):
         for role, settings in pods.roles.items():
@@ -75,7 +75,7 @@ def check_values(network: Network) -> Iterator[Problem]:
                 yield from _refuse_values(values_path, settings.values)
 
 
-def _refuse_values(path: YamlPath, values: Mapping[str, Any]) -> Iterator[Problem]:
+def _refuse_values(path: YamlPath, values: Mapping[str, Any]) -> Iterator[PresetProblem]:
     for key, value in values.items():
         reasons = [reason for names, reason in _REFUSED_VALUES.items() if re.fullmatch(names, str(key), re.IGNORECASE)]
         if reasons:
@@ -86,14 +86,14 @@ def _refuse_values(path: YamlPath, values: Mapping[str, Any]) -> Iterator[Proble
             yield from _refuse_values((*path, key), value)
 
 
-def check_labels(network: Network) -> Iterator[Problem]:
+def check_labels(network: Network) -> Iterator[PresetProblem]:
     """Labels must not change which pods a Job or a policy selects."""
     for path, settings in _list_places(network):
         for key in filter(_SELECTING_LABELS.fullmatch, settings.labels):
             yield error("label-reserved", (*path, "labels", key), "this label is reserved; choose another key")
 
 
-def check_platform(network: Network) -> Iterator[Problem]:
+def check_platform(network: Network) -> Iterator[PresetProblem]:
     """Only some platforms have policies and budgets. Adopted nodes keep their pods."""
     record = platform(network.platform.type)
     adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
@@ -113,7 +113,7 @@ def _has_more_than_volumes(pods: Pods) -> bool:
     return any(place.keys() - {"roles", "volume", "database_volume"} for place in places)
 
 
-def check_mirror(network: Network) -> Iterator[Problem]:
+def check_mirror(network: Network) -> Iterator[PresetProblem]:
     """A login to a private registry moves no image."""
     server = network.registry.server if network.registry else None
     if server is None or server in PUBLIC_REGISTRIES:
@@ -127,7 +127,7 @@ def check_mirror(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_amounts(network: Network) -> Iterator[Problem]:
+def check_amounts(network: Network) -> Iterator[PresetProblem]:
     """An amount that is far too small or too large usually has the wrong unit."""
     for path, settings in _list_places(network):
         for field in RESOURCE_FIELDS.values():

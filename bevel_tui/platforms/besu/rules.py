@@ -13,13 +13,13 @@ from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.platforms.ethereum import rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
 #: release names end with a number, and `validator-1` is part of `validator-10`
 MOST_PER_ROLE = 9
 
 
-def check_node_counts(network: Network) -> Iterator[Problem]:
+def check_node_counts(network: Network) -> Iterator[PresetProblem]:
     """An organization can have at most nine nodes of a role."""
     if not isinstance(network.platform, Besu):
         return
@@ -43,7 +43,7 @@ def check_node_counts(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_release_names(network: Network) -> Iterator[Problem]:
+def check_release_names(network: Network) -> Iterator[PresetProblem]:
     """No release name may occur in another node's enode, because the hook would delete that node from the list of
     peers.
 
@@ -81,7 +81,7 @@ def check_release_names(network: Network) -> Iterator[Problem]:
                 yield _report_substring(network, i, j, *release_pair)
 
 
-def _report_substring(network: Network, i: int, j: int, release: NamedRelease, victim: NamedRelease) -> Problem:
+def _report_substring(network: Network, i: int, j: int, release: NamedRelease, victim: NamedRelease) -> PresetProblem:
     """The problem for a release name that occurs in an enode of another or the same organization."""
     organization, other_organization = network.organizations[i], network.organizations[j]
     namespace, domain = (
@@ -106,7 +106,7 @@ def _report_substring(network: Network, i: int, j: int, release: NamedRelease, v
     )
 
 
-def check_genesis(network: Network) -> Iterator[Problem]:
+def check_genesis(network: Network) -> Iterator[PresetProblem]:
     """The version must have the fork, and an account has one balance."""
     besu = network.platform
     if not isinstance(besu, Besu):
@@ -141,7 +141,7 @@ def _has_wrong_checksum(address: str) -> bool:
     return not is_checksum_address(address)
 
 
-def check_allowlist(network: Network) -> Iterator[Problem]:
+def check_allowlist(network: Network) -> Iterator[PresetProblem]:
     """The allowlist needs the Jobs and containers of bevel-tui in every organization, and a fixed list of peers."""
     besu, path = network.platform, ("platform", "node_allowlist")
     if not isinstance(besu, Besu) or not besu.node_allowlist:

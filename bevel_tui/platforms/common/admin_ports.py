@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects
+from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.records.objects import get_name, get_spec
+from bevel_tui.records.problem import Problem
 
 
-def find_admin_ports(objects: NamespaceObjects, ports: Mapping[int, str]) -> Iterator[Exposure]:
+def find_admin_ports(objects: NamespaceObjects, ports: Mapping[int, str]) -> Iterator[Problem]:
     """The routes, load balancers and node ports that lead to one of `ports` (port of a Service -> its purpose).
 
     bevel-tui creates none of them, so `close` does not remove them.
@@ -25,6 +26,9 @@ def find_admin_ports(objects: NamespaceObjects, ports: Mapping[int, str]) -> Ite
             evidence += [f"Service {get_name(service)} publishes {ports[number]} (port {number})" for number in numbers]
     if evidence:
         remedy = "Delete these routes, and give these Services the type ClusterIP. Administrators can use kubectl port-forward."
-        yield Exposure(
-            "exposure-admin-port", "a port for administration is published outside the cluster", tuple(evidence), remedy
+        yield Problem(
+            "a port for administration is published outside the cluster",
+            remedy,
+            code="exposure-admin-port",
+            evidence=tuple(evidence),
         )

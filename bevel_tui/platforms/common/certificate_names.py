@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.preset_problem import Problem, error
+from bevel_tui.records.preset_problem import PresetProblem, error
 
 #: RFC 5280, ub-common-name
 COMMON_NAME = 64
 
 
-def check_common_names(network: Network, named: Callable[[Organization], Iterable[str]]) -> Iterator[Problem]:
+def check_common_names(network: Network, named: Callable[[Organization], Iterable[str]]) -> Iterator[PresetProblem]:
     """Report organizations for which a chart would make no certificate. `named` returns the common names of an
     organization's certificates."""
     cluster_indexes = {cluster.name: i for i, cluster in enumerate(network.clusters)}

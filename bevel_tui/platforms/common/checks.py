@@ -6,14 +6,15 @@ from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
-from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects
+from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.pod_commands import Pods
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import Question
 from bevel_tui.reachability.probe_pod.services import PodProbes
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
 if TYPE_CHECKING:
@@ -45,7 +46,7 @@ class ReachedNode:
 #: (network, nodes that accept transactions, answers to pods, endpoints by cluster) -> result. None: the network has
 #: no private transactions
 PrivateTransaction = Callable[
-    ["Network", Sequence[ReachedNode], Sequence[Look], Mapping[str, Sequence[Endpoint]]],
+    ["Network", Sequence[ReachedNode], Sequence[PodReport], Mapping[str, Sequence[Endpoint]]],
     Coroutine[object, object, CheckResult | None],
 ]
 
@@ -69,16 +70,20 @@ class HealthChecks(Protocol):
         """The questions for a pod in the endpoints' own cluster."""
         ...
 
-    def judge(self, look: Look, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+    def judge(self, look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
         """One result for each node. `others` is the number of other nodes in the network."""
         ...
 
-    def may_heal(self, look: Look, endpoints: Sequence[Endpoint], others: int) -> bool:
+    def may_heal(self, look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
         """Whether another attempt can help."""
         ...
 
     def compare(
-        self, looks: Iterable[Look], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult]
+        self,
+        looks: Iterable[PodReport],
+        endpoints: Mapping[str, Sequence[Endpoint]],
+        only: str,
+        here: Iterable[CheckResult],
     ) -> list[CheckResult]:
         """Compare the nodes of cluster `only` with those of all clusters. `endpoints` are by cluster, and `here` are the
         results from this machine."""
@@ -137,5 +142,5 @@ class Checks:
     after_closing: Callable[[Network, Pods], Coroutine[object, object, list[CheckResult]]] | None = None
     """Lists what strangers may have got while the organizations in these clusters were open. Only `bevel-tui close` runs it,
     because it logs in."""
-    find_exposures: Callable[[Network, Organization, NamespaceObjects], Iterable[Exposure]] | None = None
+    find_exposures: Callable[[Network, Organization, NamespaceObjects], Iterable[Problem]] | None = None
     """The weaknesses that the objects in an organization's namespace show. `exposure` has the parts that platforms share."""

@@ -1,7 +1,8 @@
 """What the objects of a namespace offer to strangers. Pure.
 
 The checks judge what the cluster holds, not what bevel-tui has recorded, so that they also hold for adopted networks and
-for objects that somebody has changed.
+for objects that somebody has changed. A weakness is a `Problem` with a code of `reachability.exposure_kinds`. Its evidence
+names objects, never a password, and it has a remedy only if `bevel-tui close` cannot remove it.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from dataclasses import dataclass
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import Object, get_name, get_pod_spec
+from bevel_tui.records.problem import Problem
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,20 +44,7 @@ class NamespaceObjects:
         return self.of("StatefulSet", "Deployment")
 
 
-@dataclass(frozen=True, slots=True)
-class Exposure:
-    """A weakness. `code` is one of `reachability.exposure_kinds`, and `evidence` names objects, never a password.
-
-    `remedy` is for a weakness that `bevel-tui close` cannot remove.
-    """
-
-    code: str
-    summary: str
-    evidence: tuple[str, ...] = ()
-    remedy: str | None = None
-
-
-def find_secret_readers(objects: NamespaceObjects) -> Iterator[Exposure]:
+def find_secret_readers(objects: NamespaceObjects) -> Iterator[Problem]:
     """The workloads whose containers get a token that can read every Secret of the namespace."""
     reading_roles = {get_name(role) for role in objects.of("Role") if any(map(_reads_secrets, role.get("rules") or ()))}
     reading_accounts = {
@@ -73,7 +62,9 @@ def find_secret_readers(objects: NamespaceObjects) -> Iterator[Exposure]:
         if account in reading_accounts and pod.get("automountServiceAccountToken", account_mounts):
             readers.append(f"{get_name(workload)} has the token of ServiceAccount {account}")
     if readers:
-        yield Exposure("exposure-secrets-token", "its nodes can read all Secrets of the namespace", tuple(readers))
+        yield Problem(
+            "its nodes can read all Secrets of the namespace", code="exposure-secrets-token", evidence=tuple(readers)
+        )
 
 
 def _reads_secrets(rule: Object) -> bool:
@@ -82,7 +73,7 @@ def _reads_secrets(rule: Object) -> bool:
     return is_about_secrets and reads and not rule.get("resourceNames")
 
 
-def find_docker_sockets(objects: NamespaceObjects) -> Iterator[Exposure]:
+def find_docker_sockets(objects: NamespaceObjects) -> Iterator[Problem]:
     """The workloads that mount the Docker socket, with which a container controls its machine."""
     mounts = []
     for workload in objects.workloads:
@@ -91,4 +82,6 @@ def find_docker_sockets(objects: NamespaceObjects) -> Iterator[Exposure]:
             if path.endswith("docker.sock"):
                 mounts.append(f"{get_name(workload)} mounts {path}")
     if mounts:
-        yield Exposure("exposure-docker-socket", "its nodes mount the Docker socket of their machine", tuple(mounts))
+        yield Problem(
+            "its nodes mount the Docker socket of their machine", code="exposure-docker-socket", evidence=tuple(mounts)
+        )

@@ -24,6 +24,8 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
+from bevel_tui.records.problem import Problem, ProblemError
+
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
     from bevel_tui.reachability.protocols.streams import Target
@@ -35,13 +37,11 @@ if TYPE_CHECKING:
 WATCH = 1800
 
 
-class LedgerUnreadable(Exception):  # noqa: N818 - named after the event
+class LedgerUnreadable(ProblemError):  # noqa: N818 - named after the event
     """No node can be read. `reason` is a sentence without a full stop, and `remedy` says what helps."""
 
     def __init__(self, reason: str, remedy: str | None = None) -> None:
-        super().__init__(reason)
-        self.reason = reason
-        self.remedy = remedy
+        super().__init__(Problem(reason, remedy or ""))
 
 
 class PodUnavailable(LedgerUnreadable):

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization
     from bevel_tui.records.objects import Object
     from bevel_tui.records.pod_behaviour import ChartBehaviour
-    from bevel_tui.records.preset_problem import Problem
+    from bevel_tui.records.preset_problem import PresetProblem
     from bevel_tui.records.steps import Endpoint, ReleaseStep, Step, StepNeed
 
 #: names of the modules; some are optional. Only the sandbox imports `simulation`, `simulated_services` and `faults`, for
@@ -65,7 +65,7 @@ EarlyRule = Callable[["ReleaseStep", "StepNeed | None"], "StepNeed | None"]
 class Rules(Protocol):
     """Module `rules`: rules for presets that already conform to the model."""
 
-    RULES: Sequence[Callable[[Network], Iterator[Problem]]]
+    RULES: Sequence[Callable[[Network], Iterator[PresetProblem]]]
 
 
 class History(Protocol):

@@ -6,8 +6,8 @@ prints, and says how it went:
 
     async def prove(network: Network, pods: Pods) -> CheckResult:
         answer = await pods.run(PodCommand(cluster="east", namespace="supply", role="ledger-transaction", ...))
-        if answer.refused:
-            return nothing_sent(network, "east", answer.refused, answer.remedy)
+        if problem := answer.problem:
+            return nothing_sent(network, "east", problem.cause, problem.remedy or None)
         ...
 
 It runs once per `bevel-tui check --transaction` and once after the first deployment of a network. In the sandbox the
@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.restricted_job import Volume
 
 if TYPE_CHECKING:
@@ -56,11 +57,15 @@ class PodCommand:
 
 @dataclass(frozen=True, slots=True)
 class PodAnswer:
-    """What a script has printed; or, where the pod did not run to its end, why (`refused`) and what helps (`remedy`)."""
+    """What a script has printed, or the `problem` that kept its pod from running to its end."""
 
     lines: tuple[str, ...] = ()
-    refused: str = ""
-    remedy: str | None = None
+    problem: Problem | None = None
+
+    @property
+    def refused(self) -> str:
+        """The cause of the problem; empty without one."""
+        return self.problem.cause if self.problem else ""
 
 
 class Pods(Protocol):

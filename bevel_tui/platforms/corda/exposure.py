@@ -10,11 +10,12 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.admin_ports import find_admin_ports
-from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects, find_secret_readers
+from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.passwords import GENERATED, SAMPLES
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import get_name, get_pod_spec
+from bevel_tui.records.problem import Problem
 
 _NODE_PORTS = {10003: "a node's RPC", 10005: "a node's RPC administration", 2222: "a node's shell"}
 _OPEN_SOURCE_PORTS = {**_NODE_PORTS, 9101: "a node's database", 27017: "the network's database"}
@@ -41,7 +42,7 @@ _KEPT = (
 )
 
 
-def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Exposure]:
+def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     """See `Checks.find_exposures`."""
     passwords = list(_list_plain_passwords(objects))
     known = tuple(
@@ -55,16 +56,18 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
         f"{key.removesuffix('.former')} in Secret {GENERATED}" for key in sorted(data_keys) if key.endswith(".former")
     )
     if known:
-        yield Exposure("exposure-known-password", "it uses the sample passwords of Bevel's charts", known)
+        yield Problem("it uses the sample passwords of Bevel's charts", code="exposure-known-password", evidence=known)
     elif kept:
-        yield Exposure(
-            "exposure-known-password",
+        yield Problem(
             "key stores and databases from before the closing keep sample passwords",
-            kept,
             _KEPT,
+            code="exposure-known-password",
+            evidence=kept,
         )
     if plain:
-        yield Exposure("exposure-plain-password", "its password can be read without access to Secrets", plain)
+        yield Problem(
+            "its password can be read without access to Secrets", code="exposure-plain-password", evidence=plain
+        )
     yield from find_admin_ports(objects, _ENTERPRISE_PORTS if names.is_enterprise(network) else _OPEN_SOURCE_PORTS)
     yield from find_secret_readers(objects)
 

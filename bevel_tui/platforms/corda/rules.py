@@ -19,7 +19,7 @@ from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
 #: attributes of a legal name, with the most characters. Corda requires less than 64 (CordaX500Name); openssl limits O
 #: (RFC 5280, ub-organization-name)
@@ -39,7 +39,7 @@ UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW ZZ
 """
 
 
-def check_notaries(network: Network) -> Iterator[Problem]:
+def check_notaries(network: Network) -> Iterator[PresetProblem]:
     """A network needs a notary. Enterprise's network map starts from the notaries in its own namespace."""
     if not names.is_corda(network):
         return
@@ -61,7 +61,7 @@ def check_notaries(network: Network) -> Iterator[Problem]:
                 )
 
 
-def check_nodes(network: Network) -> Iterator[Problem]:
+def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """Every organization except the first one, which runs the services, needs a node."""
     if not names.is_corda(network):
         return
@@ -73,7 +73,7 @@ def check_nodes(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_legal_names(network: Network) -> Iterator[Problem]:
+def check_legal_names(network: Network) -> Iterator[PresetProblem]:
     """Subjects must be valid legal names, and each node of a network needs a different one."""
     if not names.is_corda(network):
         return
@@ -138,7 +138,7 @@ def _normalize_name(subject: str) -> str:
     return ",".join(sorted(part.strip() for part in subject.split(",")))
 
 
-def check_version(network: Network) -> Iterator[Problem]:
+def check_version(network: Network) -> Iterator[PresetProblem]:
     """The chart must be able to start the nodes."""
     if not isinstance(network.platform, Corda):
         return
@@ -152,7 +152,7 @@ def check_version(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_certificate_names(network: Network) -> Iterator[Problem]:
+def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
     """Common names in the gateway's certificates have a length limit."""
     if not names.is_corda(network):
         return
@@ -166,7 +166,7 @@ def check_certificate_names(network: Network) -> Iterator[Problem]:
     )
 
 
-def check_licence(network: Network) -> Iterator[Problem]:
+def check_licence(network: Network) -> Iterator[PresetProblem]:
     """Enterprise's images need a licence."""
     if not isinstance(network.platform, CordaEnterprise):
         return
@@ -179,7 +179,7 @@ def check_licence(network: Network) -> Iterator[Problem]:
         )
 
 
-def vault_ca(network: Network) -> Iterator[Problem]:
+def vault_ca(network: Network) -> Iterator[PresetProblem]:
     """Vault needs a publicly trusted certificate, because Corda's charts cannot give pods another CA."""
     if names.is_corda(network) and network.vault is not None and network.vault.ca is not None:
         yield error(

@@ -27,7 +27,7 @@ from bevel_tui.platforms.ethereum.transaction import prove
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, PodProbes, unhealthy_component
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
@@ -138,7 +138,7 @@ async def _prove_transaction(network: Network, sender: NodeInterface, readers: S
 async def _private_transaction(
     network: Network,
     nodes: Sequence[ReachedNode],
-    looks: Sequence[Look],
+    looks: Sequence[PodReport],
     endpoints: Mapping[str, Sequence[Endpoint]],
 ) -> CheckResult | None:
     return await private_transaction.prove(network, nodes, looks, endpoints, _choose_timeout(network))

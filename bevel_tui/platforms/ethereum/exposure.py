@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects, find_secret_readers
+from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
 from bevel_tui.platforms.ethereum.rpc_interfaces import (
     ADMINISTRATION_APIS,
     ADMINISTRATION_PORT,
@@ -22,6 +22,7 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.gateways.routes import Route
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object, get_name, get_pod_spec, get_spec
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
 #: methods that only read, from the APIs for administration, votes and accounts of both programs
@@ -59,17 +60,21 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
     return ProbeResult(summary, evidence, phases, warning=True, code="exposure-admin-route")
 
 
-def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Exposure]:
+def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     """See `Checks.find_exposures`."""
     routes = tuple(line for route in objects.routes for line in _describe_route(route, objects))
     if routes:
-        yield Exposure("exposure-admin-port", "its routes lead to more than reading and sending", routes)
+        yield Problem("its routes lead to more than reading and sending", code="exposure-admin-port", evidence=routes)
     if read_settings(network).account_password is None and (databases := _list_databases(objects)):
-        yield Exposure(
-            "exposure-known-password", "Tessera's databases accept the password of Bevel's samples", databases
+        yield Problem(
+            "Tessera's databases accept the password of Bevel's samples",
+            code="exposure-known-password",
+            evidence=databases,
         )
     if config_maps := _list_plain_passwords(objects):
-        yield Exposure("exposure-plain-password", "ConfigMaps contain the password of Tessera's key", config_maps)
+        yield Problem(
+            "ConfigMaps contain the password of Tessera's key", code="exposure-plain-password", evidence=config_maps
+        )
     yield from find_secret_readers(objects)
 
 

@@ -13,7 +13,7 @@ from bevel_tui.platforms.ethereum import tessera_peers_check
 from bevel_tui.platforms.ethereum.probes import NODE, PEERS, PEERS_REQUEST, is_majority, mesh
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER
 from bevel_tui.platforms.ethereum.tessera_peers_check import judge
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import Question
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.shell import kubectl, quoted
@@ -30,7 +30,7 @@ def _list_closed_nodes(endpoints: Iterable[Endpoint]) -> list[tuple[Endpoint, st
     return [(e, f"{e.administration.rpartition(':')[0]}.svc.cluster.local") for e in endpoints if e.administration]
 
 
-def _read_peers(look: Look, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:
+def _read_peers(look: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:
     """Each node that has answered, its id, and the ids of its peers."""
     for endpoint, host in _list_closed_nodes(endpoints):
         answers = () if look.sight is None else look.sight.answers(host, ADMINISTRATION_PORT)
@@ -44,7 +44,7 @@ def questions(endpoints: Sequence[Endpoint]) -> list[Question]:
     return [*peer_questions, *tessera_peers_check.questions(endpoints)]
 
 
-def may_heal(look: Look, endpoints: Sequence[Endpoint], others: int) -> bool:
+def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Whether a manager is not ready, or a node is still dialling the other nodes of its cluster."""
     answers = list(_read_peers(look, endpoints))
     is_dialling = len(answers) > 1 and not all(is_majority(len(peers), len(answers) - 1) for *_, peers in answers)
@@ -52,7 +52,7 @@ def may_heal(look: Look, endpoints: Sequence[Endpoint], others: int) -> bool:
 
 
 def compare(
-    looks: Iterable[Look], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
+    looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
 ) -> list[CheckResult]:
     """The missing peers of the closed nodes in cluster `only`, and the managers that do not know each other."""
     looks, here = list(looks), list(here)
@@ -70,7 +70,7 @@ def compare(
     ]
 
 
-def _restate_answer(look: Look, endpoint: Endpoint, own_id: str, peers: Sequence[str]) -> Iterator[CheckResult]:
+def _restate_answer(look: PodReport, endpoint: Endpoint, own_id: str, peers: Sequence[str]) -> Iterator[CheckResult]:
     """The results that an open node would give to this machine."""
     name, _, namespace = endpoint.service.partition(":")[0].partition(".")
     # the proxy's image has Node.js, but no curl

@@ -64,8 +64,8 @@ async def prove(network: Network, pods: Pods, patience: float) -> CheckResult:
 
     started = time.perf_counter()
     answers = {home: await run_pod(home)}
-    if answers[home].refused:
-        return nothing_sent(network, home, answers[home].refused, answers[home].remedy)
+    if problem := answers[home].problem:
+        return nothing_sent(network, home, problem.cause, problem.remedy or None)
     result = CheckResult(id=TRANSACTION, cluster=home, target=sender, status="ok", summary="", vantage=home)
     if refusal := _find_value(answers[home], "refused"):
         summary = f"a transaction was not accepted by {sender}: {refusal[:200]}"

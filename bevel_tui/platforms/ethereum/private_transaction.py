@@ -21,7 +21,7 @@ from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera_peers_check import managers
 from bevel_tui.platforms.ethereum.transaction import PAUSE, block_of, call_node
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, NodeInterface
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
@@ -120,7 +120,7 @@ def _parse_bytes(value: object) -> bytes | None:
 
 
 def find_members(
-    nodes: Sequence[ReachedNode], looks: Iterable[Look], endpoints: Mapping[str, Sequence[Endpoint]]
+    nodes: Sequence[ReachedNode], looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]]
 ) -> list[Member]:
     """The nodes that answer from here and whose transaction managers told a pod their keys."""
     managers_by_release = {
@@ -153,7 +153,7 @@ def choose_parties(known: Sequence[Member]) -> tuple[Member, Member, Member | No
 async def prove(
     network: Network,
     nodes: Sequence[ReachedNode],
-    looks: Sequence[Look],
+    looks: Sequence[PodReport],
     endpoints: Mapping[str, Sequence[Endpoint]],
     patience: float,
 ) -> CheckResult | None:

@@ -14,13 +14,13 @@ from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: the least number of validators with which one can fail
 BFT_VALIDATORS = 4
 
 
-def check_validators(network: Network) -> Iterator[Problem]:
+def check_validators(network: Network) -> Iterator[PresetProblem]:
     """The genesis needs a validator of the first organization. Bevel requires at least four for GoQuorum.
 
     Other organizations can have validators only in a Besu network whose organizations with validators bevel-tui deploys.
@@ -66,7 +66,7 @@ def check_validators(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_nodes(network: Network) -> Iterator[Problem]:
+def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """Every organization needs a node."""
     if not isinstance(network.platform, Besu | Quorum):
         return
@@ -77,7 +77,7 @@ def check_nodes(network: Network) -> Iterator[Problem]:
             yield error("organization-empty", path, f"{organization.name} would have no nodes")
 
 
-def transaction_manager(network: Network) -> Iterator[Problem]:
+def transaction_manager(network: Network) -> Iterator[PresetProblem]:
     """Behind Ambassador, a transaction manager needs TLS, and it gets its certificates only from Vault.
 
     The Host of a node rejects plain HTTP. The tls Job creates its Secret, and it needs Vault.
@@ -97,7 +97,7 @@ def transaction_manager(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_version(network: Network) -> Iterator[Problem]:
+def check_version(network: Network) -> Iterator[PresetProblem]:
     """The chart must be able to start the nodes. Any tag is allowed, but one that resembles a version may be mistyped."""
     if isinstance(network.platform, Besu | Quorum):
         title = "Besu" if isinstance(network.platform, Besu) else "GoQuorum"
@@ -108,7 +108,7 @@ def check_version(network: Network) -> Iterator[Problem]:
             yield warning("version-unlikely", ("platform", "version"), message)
 
 
-def check_certificate_names(network: Network) -> Iterator[Problem]:
+def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
     """The certificates of a transaction manager have the host of its node as their common name.
 
     [besu-tlscert-gen and quorum-tlscert-gen, templates/job.yaml]

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.checks import health_address, with_health
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_PROGRAM, Question
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.shell import kubectl
@@ -50,7 +50,7 @@ def questions(endpoints: Sequence[Endpoint]) -> list[Question]:
     return [Question(host, (("managers", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
-def managers(look: Look, endpoints: Sequence[Endpoint]) -> list[Manager]:
+def managers(look: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
     """The managers that answered a pod in their own cluster."""
     answering_managers = []
     for endpoint in with_health(endpoints):
@@ -62,7 +62,7 @@ def managers(look: Look, endpoints: Sequence[Endpoint]) -> list[Manager]:
     return answering_managers
 
 
-def judge(look: Look, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+def judge(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
     """One result for each manager that did not answer. `compare` reports the others."""
     answered = {manager.endpoint.id for manager in managers(look, endpoints)}
     return [
@@ -70,7 +70,7 @@ def judge(look: Look, endpoints: Sequence[Endpoint], others: int) -> list[CheckR
     ]
 
 
-def may_heal(look: Look, endpoints: Sequence[Endpoint], others: int) -> bool:
+def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Whether a manager does not answer yet, or knows fewer than the network's `others`. Managers exchange their
     addresses every few seconds."""
     answering_managers = managers(look, endpoints)
@@ -81,7 +81,7 @@ def may_heal(look: Look, endpoints: Sequence[Endpoint], others: int) -> bool:
 
 
 def compare(
-    looks: Iterable[Look], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
+    looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
 ) -> list[CheckResult]:
     """One result for each manager in cluster `only` that does not know another one, or else one result for all of
     them. Empty if none answered, or if there is no other."""
@@ -149,7 +149,7 @@ def _report_unknown_managers(
     )
 
 
-def _report_silent_manager(look: Look, endpoint: Endpoint) -> CheckResult:
+def _report_silent_manager(look: PodReport, endpoint: Endpoint) -> CheckResult:
     host, port = health_address(endpoint)
     if look.sight is None or NO_PROGRAM in _read_answers(look, endpoint):
         reason = look.skipped if look.sight is None else "the probe image does not include curl"
@@ -177,7 +177,7 @@ def _report_silent_manager(look: Look, endpoint: Endpoint) -> CheckResult:
     )
 
 
-def _read_answers(look: Look, endpoint: Endpoint) -> list[str]:
+def _read_answers(look: PodReport, endpoint: Endpoint) -> list[str]:
     return [] if look.sight is None else look.sight.answers(*health_address(endpoint))
 
 

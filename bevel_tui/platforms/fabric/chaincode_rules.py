@@ -10,7 +10,7 @@ from bevel_tui.platforms.fabric import names
 from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse, parse_policy
 from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import UNUSABLE, Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: the way on for a collection whose organizations leave
@@ -20,7 +20,7 @@ KEEP_COLLECTION = (
 )
 
 
-def check_approvers(network: Network) -> Iterator[Problem]:
+def check_approvers(network: Network) -> Iterator[PresetProblem]:
     """A chaincode needs an existing channel and the approval of a majority of its participants."""
     participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
@@ -43,7 +43,9 @@ def check_approvers(network: Network) -> Iterator[Problem]:
                 )
 
 
-def _check_channels(chaincode: Chaincode, known: Mapping[str, Sequence[str]], path: YamlPath) -> Iterator[Problem]:
+def _check_channels(
+    chaincode: Chaincode, known: Mapping[str, Sequence[str]], path: YamlPath
+) -> Iterator[PresetProblem]:
     for j, channel in enumerate(chaincode.channels):
         here = (*path, "channels", j) if len(chaincode.channels) > 1 else (*path, "channel")
         if channel not in known:
@@ -57,7 +59,7 @@ def _check_members(
     channels: Sequence[str],
     participants_by_channel: Mapping[str, Sequence[str]],
     path: YamlPath,
-) -> Iterator[Problem]:
+) -> Iterator[PresetProblem]:
     """Each member must be listed once, and participate in one of the channels."""
     participants = {name for channel in channels for name in participants_by_channel[channel]}
     listed: set[str] = set()
@@ -73,7 +75,7 @@ def _check_members(
         listed.add(member)
 
 
-def check_collections(network: Network) -> Iterator[Problem]:
+def check_collections(network: Network) -> Iterator[PresetProblem]:
     """Collections have unique names. Fabric refuses a collection with an organization that is not in the channel."""
     participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
@@ -90,13 +92,13 @@ def check_collections(network: Network) -> Iterator[Problem]:
                     yield replace(problem, message=f"{problem.message}. {KEEP_COLLECTION}") if is_orphaned else problem
 
 
-def check_policies(network: Network) -> Iterator[Problem]:
+def check_policies(network: Network) -> Iterator[PresetProblem]:
     """The peers that run a chaincode must be able to satisfy its policies."""
     for i, chaincode in enumerate(names.chaincodes(network)):
         yield from find_policy_problems(network, chaincode, ("platform", "chaincodes", i))
 
 
-def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[Problem]:
+def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
     """The problems in the policies of one of `names.chaincodes`. A running network may keep the errors among them."""
     texts = {(*path, "endorsement"): chaincode.endorsement}
     texts |= {(*path, "collections", j, "endorsement"): one.endorsement for j, one in enumerate(chaincode.collections)}
@@ -113,7 +115,7 @@ def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath)
                 yield from _check_policy(network, policy, definition, here)
 
 
-def _check_policy(network: Network, policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[Problem]:
+def _check_policy(network: Network, policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
     msps = [names.find_msp_id(names.list_stated_ids(network), name) for name in definition.organizations]
     reasons = []
     for principal in dict.fromkeys(policy.list_principals()):
@@ -132,7 +134,7 @@ def _check_policy(network: Network, policy: Policy, definition: Chaincode, path:
         yield warning("chaincode-policy", path, f"a part of {subject} is never satisfied: {reason}")
 
 
-def check_names(network: Network) -> Iterator[Problem]:
+def check_names(network: Network) -> Iterator[PresetProblem]:
     """Names of chaincodes must be unique, and no ``<name>_<version>`` may contain another.
 
     Jobs and servers are named after the chaincode, without the channel. The approval script finds the package with
@@ -160,13 +162,13 @@ def check_names(network: Network) -> Iterator[Problem]:
                 )
 
 
-def check_kinds(network: Network) -> Iterator[Problem]:
+def check_kinds(network: Network) -> Iterator[PresetProblem]:
     """Some settings are only for chaincodes that run as servers, and others only for those that peers build."""
     for i, chaincode in enumerate(names.chaincodes(network)):
         yield from _check_external(network, chaincode, ("platform", "chaincodes", i))
 
 
-def _check_external(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[Problem]:
+def _check_external(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
     if chaincode.external is None:
         yield warning(
             "chaincode-docker",

@@ -9,7 +9,7 @@ from bevel_tui.platforms.common import certificate_names, organizations
 from bevel_tui.platforms.fabric import chaincode_rules, names
 from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: the limit for Fabric organizations and channel participants in network.yaml
@@ -19,7 +19,7 @@ MOST_NAME = 12
 CA_SUBJECT_KEYS = ("C", "ST", "L", "O", "OU")
 
 
-def names_fit(network: Network) -> Iterator[Problem]:
+def names_fit(network: Network) -> Iterator[PresetProblem]:
     """Organization names have at most 12 characters."""
     if not isinstance(network.platform, Fabric):
         return
@@ -32,7 +32,7 @@ def names_fit(network: Network) -> Iterator[Problem]:
             )
 
 
-def msp_is_a_word(network: Network) -> Iterator[Problem]:
+def msp_is_a_word(network: Network) -> Iterator[PresetProblem]:
     """The anchor peer's Job uses ``<org>MSP`` as a bare key in a jq path, so it must start with a letter and contain
     only letters and digits.
 
@@ -50,7 +50,7 @@ def msp_is_a_word(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_msp_ids(network: Network) -> Iterator[Problem]:
+def check_msp_ids(network: Network) -> Iterator[PresetProblem]:
     """A channel tells its organizations apart by their MSP ids."""
     if not isinstance(network.platform, Fabric):
         return
@@ -63,7 +63,7 @@ def check_msp_ids(network: Network) -> Iterator[Problem]:
             yield error("organization-msp", path, f"{owners[msp]} has the MSP id {msp} too; choose another one")
 
 
-def check_orderers(network: Network) -> Iterator[Problem]:
+def check_orderers(network: Network) -> Iterator[PresetProblem]:
     """The first organization needs orderers, and others can have some. All orderers form one Raft cluster.
 
     The genesis is created in the first organization's namespace, and organizations without orderers use its orderers.
@@ -88,7 +88,7 @@ def check_orderers(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_nodes(network: Network) -> Iterator[Problem]:
+def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """An organization needs a peer or an orderer."""
     if not isinstance(network.platform, Fabric):
         return
@@ -114,7 +114,7 @@ def check_nodes(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_channels(network: Network) -> Iterator[Problem]:
+def check_channels(network: Network) -> Iterator[PresetProblem]:
     """Channels need unique names, and participants that exist and have peers."""
     if not isinstance(network.platform, Fabric):
         return
@@ -162,7 +162,7 @@ def check_channels(network: Network) -> Iterator[Problem]:
         )
 
 
-def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterator[Problem]:
+def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterator[PresetProblem]:
     full = next(c for c in names.channels(network) if c.name == channel.name)
     if channel.creator not in full.participants:
         yield error(
@@ -178,7 +178,7 @@ def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterat
         )
 
 
-def check_users(network: Network) -> Iterator[Problem]:
+def check_users(network: Network) -> Iterator[PresetProblem]:
     """A user's Secrets are ``<name>-msp`` and ``<name>-tls``, so the name must differ from those of nodes and of the
     administrator."""
     if not isinstance(network.platform, Fabric):
@@ -201,7 +201,7 @@ def check_users(network: Network) -> Iterator[Problem]:
             user_names.add(user.name)
 
 
-def check_subjects(network: Network) -> Iterator[Problem]:
+def check_subjects(network: Network) -> Iterator[PresetProblem]:
     """The CA's client supports only some attributes."""
     for i, organization in enumerate(network.organizations):
         if organization.subject is None or not organization.subject.isprintable():
@@ -217,7 +217,7 @@ def check_subjects(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_ca_names(network: Network) -> Iterator[Problem]:
+def check_ca_names(network: Network) -> Iterator[PresetProblem]:
     """The common name of a CA is its host. [fabric-ca-server/templates/statefulset.yaml]"""
     if not isinstance(network.platform, Fabric):
         return
@@ -229,7 +229,7 @@ def check_ca_names(network: Network) -> Iterator[Problem]:
     yield from certificate_names.check_common_names(network, authority)
 
 
-def check_console_route(network: Network) -> Iterator[Problem]:
+def check_console_route(network: Network) -> Iterator[PresetProblem]:
     """The console has no certificate of its own, and uses that of HAProxy Ingress."""
     if network.gateway.type != "gateway-api":
         return

@@ -10,7 +10,7 @@ from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.indy import names as indy
 from bevel_tui.platforms.indy.settings import Indy
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: a pool of 3f + 1 stewards tolerates f failures
 LEAST_STEWARDS = 4
@@ -23,7 +23,7 @@ OF_ONE_NODE = frozenset({"minikube", "kind", "k3s"})
 FORBIDDEN = re.compile(r"\b(?:SELECT|INSERT|UPDATE|DELETE|DROP|UNION|CREATE|ALTER|EXEC|--)\b", re.IGNORECASE)
 
 
-def check_trustees(network: Network) -> Iterator[Problem]:
+def check_trustees(network: Network) -> Iterator[PresetProblem]:
     """The first organization needs a trustee for the genesis. The preset's model allows only one for each
     organization."""
     if isinstance(network.platform, Indy) and not indy.indy_roles(organizations.founder(network)).trustee:
@@ -35,7 +35,7 @@ def check_trustees(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_stewards(network: Network) -> Iterator[Problem]:
+def check_stewards(network: Network) -> Iterator[PresetProblem]:
     """All organizations together need at least four stewards, which is Bevel's minimum. Each organization needs an
     identity."""
     if not isinstance(network.platform, Indy):
@@ -57,7 +57,7 @@ def check_stewards(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_names(network: Network) -> Iterator[Problem]:
+def check_names(network: Network) -> Iterator[PresetProblem]:
     """Names must not contain words of SQL. The key generator refuses them, so the keys Job would always fail."""
     if not isinstance(network.platform, Indy):
         return
@@ -71,7 +71,7 @@ def check_names(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_addresses(network: Network) -> Iterator[Problem]:
+def check_addresses(network: Network) -> Iterator[PresetProblem]:
     """The genesis contains the address of every cluster with stewards, so these addresses must be unique and never
     change."""
     clusters_by_address: dict[str, str] = {}
@@ -91,7 +91,7 @@ def check_addresses(network: Network) -> Iterator[Problem]:
             yield from _report_missing_address(network, i)
 
 
-def _report_missing_address(network: Network, i: int) -> Iterator[Problem]:
+def _report_missing_address(network: Network, i: int) -> Iterator[PresetProblem]:
     """The problems of a cluster with stewards for which the preset has no address."""
     cluster = network.clusters[i]
     path = ("clusters", i, "public_ip")

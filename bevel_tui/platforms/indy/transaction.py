@@ -49,8 +49,8 @@ async def prove(network: Network, pods: Pods) -> CheckResult:
     did, verkey = new_identity()
     started = time.perf_counter()
     written = await pods.run(_make_write_command(network, trustee, did, verkey))
-    if written.refused:
-        return nothing_sent(network, trustee.cluster, written.refused, written.remedy)
+    if problem := written.problem:
+        return nothing_sent(network, trustee.cluster, problem.cause, problem.remedy or None)
     if not any("Nym request has been sent to Ledger." in line for line in written.lines):
         return _make_result(
             trustee,

@@ -8,13 +8,13 @@ from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.ethereum import names, rules
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: members are numbered from 0, and `member-x-1` is part of `member-x-10`
 MOST_WITH_TESSERA = 10
 
 
-def check_consensus(network: Network) -> Iterator[Problem]:
+def check_consensus(network: Network) -> Iterator[PresetProblem]:
     """The genesis chart supports raft, but the node chart does not.
 
     It starts geth without ``--raft``, and its hook adds nodes to the list of peers without a raft port. Each node
@@ -30,7 +30,7 @@ def check_consensus(network: Network) -> Iterator[Problem]:
         )
 
 
-def tessera_members(network: Network) -> Iterator[Problem]:
+def tessera_members(network: Network) -> Iterator[PresetProblem]:
     """The removal of a Tessera deletes every URL that contains its release name.
 
     The list of node peers is not affected, because GoQuorum's hooks add and delete whole entries.
@@ -48,7 +48,7 @@ def tessera_members(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_version(network: Network) -> Iterator[Problem]:
+def check_version(network: Network) -> Iterator[PresetProblem]:
     """With the tag `latest`, the nodes of a network can run different versions."""
     if isinstance(network.platform, Quorum) and network.platform.version == "latest":
         yield warning(
@@ -59,7 +59,7 @@ def check_version(network: Network) -> Iterator[Problem]:
         )
 
 
-def vault_leftovers(network: Network) -> Iterator[Problem]:
+def vault_leftovers(network: Network) -> Iterator[PresetProblem]:
     """Warn about old keys in Vault. A new network with the same name would restore them with empty fields, and its
     genesis does not contain them."""
     if isinstance(network.platform, Quorum) and network.vault is not None:

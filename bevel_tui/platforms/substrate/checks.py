@@ -6,11 +6,12 @@ from collections.abc import Iterable, Iterator
 
 from bevel_tui.platforms.common.admin_ports import find_admin_ports
 from bevel_tui.platforms.common.checks import Checks
-from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects, find_secret_readers
+from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
 from bevel_tui.platforms.substrate import probes
 from bevel_tui.platforms.substrate.placeholder_charts import GENESIS, SUDO_KEY, SUDO_SECRET
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.problem import Problem
 
 _ADMIN_PORTS = {
     9933: "a node's unsafe RPC methods",
@@ -27,15 +28,18 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
         yield f"new blocks are being finalized (latest: {min(finalized)})"
 
 
-def _find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Exposure]:
+def _find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     if SUDO_KEY in ((objects.find("ConfigMap", GENESIS) or {}).get("data") or {}):
         remedy = (
             f"The genesis Job does not run again, so move the phrase yourself: store the data key {SUDO_KEY} in a Secret named "
             f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. docs/upgrade.md has the commands."
         )
         summary = "the phrase of the chain's sudo key can be read without access to Secrets"
-        yield Exposure(
-            "exposure-plain-password", summary, (f"ConfigMap {GENESIS} has the data key {SUDO_KEY}",), remedy
+        yield Problem(
+            summary,
+            remedy,
+            code="exposure-plain-password",
+            evidence=(f"ConfigMap {GENESIS} has the data key {SUDO_KEY}",),
         )
     yield from find_admin_ports(objects, _ADMIN_PORTS)
     yield from find_secret_readers(objects)

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, Question
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.shell import kubectl
@@ -32,12 +32,12 @@ def questions(endpoints: Sequence[Endpoint]) -> list[Question]:
     return [Question(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
-def judge(look: Look, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+def judge(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
     """One result for each node. `others` is the number of other nodes in the network."""
     return [_judge_node(look, endpoint, others) for endpoint in with_health(endpoints)]
 
 
-def may_heal(look: Look, endpoints: Sequence[Endpoint], others: int) -> bool:
+def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Whether a node is not healthy yet, so that another check is useful."""
     waits = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(look, endpoints))
     return waits or any(result.status in ("failed", "warning") for result in judge(look, endpoints, others))
@@ -53,7 +53,7 @@ class FinalizedBlock(NamedTuple):
     first: str
 
 
-def _find_finalized_blocks(look: Look, endpoints: Sequence[Endpoint]) -> Iterator[FinalizedBlock]:
+def _find_finalized_blocks(look: PodReport, endpoints: Sequence[Endpoint]) -> Iterator[FinalizedBlock]:
     """The newest finalized blocks of all nodes that report them."""
     for endpoint in with_health(endpoints):
         host, port = health_address(endpoint)
@@ -80,7 +80,7 @@ def _find_finalized_blocks(look: Look, endpoints: Sequence[Endpoint]) -> Iterato
 
 
 def compare(
-    looks: Iterable[Look], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
+    looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
 ) -> list[CheckResult]:
     """Compare the finalized blocks of the nodes in cluster `only` with those of all others. Returns the problems, or
     else one result for all nodes. Empty if no node reports its blocks."""
@@ -145,7 +145,7 @@ def _find_problem(node: FinalizedBlock, usual_genesis: str, front: FinalizedBloc
     )
 
 
-def _judge_node(look: Look, endpoint: Endpoint, others: int) -> CheckResult:
+def _judge_node(look: PodReport, endpoint: Endpoint, others: int) -> CheckResult:
     host, port = health_address(endpoint)
 
     def result(
@@ -200,6 +200,6 @@ def _parse_health(answer: str) -> tuple[int, bool] | None:
         return None
 
 
-def _make_logs_command(look: Look, endpoint: Endpoint) -> str:
+def _make_logs_command(look: PodReport, endpoint: Endpoint) -> str:
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
     return f"{kubectl(look.context, namespace)} logs service/{name} --all-containers --tail=50"

@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: the least number of validators with which the finality gadget (GRANDPA) tolerates a failure
 BFT_VALIDATORS = 4
@@ -18,7 +18,7 @@ BFT_VALIDATORS = 4
 MAX_VALIDATORS = 32
 
 
-def check_validators(network: Network) -> Iterator[Problem]:
+def check_validators(network: Network) -> Iterator[PresetProblem]:
     """The founder needs a validator, because all other nodes connect to it first. Any organization can have more."""
     if not isinstance(network.platform, Substrate):
         return
@@ -46,7 +46,7 @@ def check_validators(network: Network) -> Iterator[Problem]:
         )
 
 
-def check_members(network: Network) -> Iterator[Problem]:
+def check_members(network: Network) -> Iterator[PresetProblem]:
     """An organization with nodes needs a member. For each member, the genesis admits only the nodes of its own
     organization.
 
@@ -74,7 +74,7 @@ def check_members(network: Network) -> Iterator[Problem]:
             )
 
 
-def check_version(network: Network) -> Iterator[Problem]:
+def check_version(network: Network) -> Iterator[PresetProblem]:
     """The chart must be able to start the nodes."""
     if isinstance(network.platform, Substrate):
         yield from report_obstacle(
@@ -82,7 +82,7 @@ def check_version(network: Network) -> Iterator[Problem]:
         )
 
 
-def chart_word(network: Network) -> Iterator[Problem]:
+def chart_word(network: Network) -> Iterator[PresetProblem]:
     """A release name that contains the chart name changes the names of the release's objects.
     [substrate-node/_helpers.tpl]"""
     if not isinstance(network.platform, Substrate):
@@ -97,7 +97,7 @@ def chart_word(network: Network) -> Iterator[Problem]:
             )
 
 
-def ipfs_clusters(network: Network) -> Iterator[Problem]:
+def ipfs_clusters(network: Network) -> Iterator[PresetProblem]:
     """IPFS nodes announce a name that works only in their own cluster, and no value changes that.
 
     [dscp-ipfs-node/templates/statefulset.yaml, Addresses.Announce]

@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.reachability.check_kind import Verdict
+from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import explain_wrong_answers, zones
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Zone
 from bevel_tui.reachability.dns.explain_wrong_answers import Way
@@ -56,7 +56,7 @@ class NameChecks:
             return None
         return await self.resolver.zone(host)
 
-    async def zone(self, host: str) -> Verdict:
+    async def zone(self, host: str) -> CheckOutcome:
         """Whether the host's zone is delegated, served and correctly signed."""
         zone = await self.resolver.zone(host)
         facts = await zones.survey_zone(self.resolver.wire, zone)
@@ -67,7 +67,7 @@ class NameChecks:
             self.resolver.forget(host)  # the next attempt finds out anew what was mended
         return verdict
 
-    async def resolves(self, host: str) -> Verdict:
+    async def resolves(self, host: str) -> CheckOutcome:
         """Whether the authoritative servers know the host, and whether the recursive resolvers agree."""
         lookup = await self._look_up(host)
         evidence = [f"{answer.server.label}: {answer.words}{_format_ttl(answer.ttl)}" for answer in lookup.answers]
@@ -81,7 +81,7 @@ class NameChecks:
                 summary += f" ({self.resolver.hosts_file} on this machine; pods need a record in their cluster's DNS)"
             if lookup.source == "private-zone":
                 summary += " (in a private zone)"
-            verdict = Verdict("ok", summary, tuple(evidence), None, phases, addresses=lookup.addresses)
+            verdict = CheckOutcome("ok", summary, tuple(evidence), None, phases, addresses=lookup.addresses)
             if lookup.source == "pods":
                 self.only_inside.add(host)
                 summary = f"{host} resolves to {lookup.words} in the cluster, but not on this machine"
@@ -101,7 +101,7 @@ class NameChecks:
         fault = explain_wrong_answers.missing_address_fault(host, lookup, self._serials(lookup), blocker, self.remedies)
         if address_names.read_address(self.domain) is not None and host.endswith(f".{self.domain}"):
             fault = explain_wrong_answers.address_name_fault(host, lookup, str(self.domain))
-        return Verdict("failed", fault.cause, tuple(evidence), fault.remedy, phases, code=fault.code)
+        return CheckOutcome("failed", fault.cause, tuple(evidence), fault.remedy, phases, code=fault.code)
 
     def _serials(self, lookup: Lookup) -> dict[str, int]:
         facts = self._zones.get(lookup.zone.name or "")
@@ -157,7 +157,7 @@ class NameChecks:
         )
         return any(reply.message is not None and bool(reply.message.answer) for reply in replies)
 
-    async def leads(self, host: str, known: Verdict) -> Verdict:
+    async def leads(self, host: str, known: CheckOutcome) -> CheckOutcome:
         """Whether the host leads to this gateway."""
         lookup = self._lookups.pop(host, None) or await self._look_up(host)
         answered = lookup.addresses or known.addresses
@@ -182,12 +182,12 @@ class NameChecks:
         elif fault is not None and address is not None and address not in answered and lookup.source != "hosts-file":
             fault = explain_wrong_answers.blocked_address_fault(way, str(self.domain), self.remedies)
         if fault is None:
-            return Verdict("ok", f"{host} resolves to the gateway", evidence, addresses=answered)
+            return CheckOutcome("ok", f"{host} resolves to the gateway", evidence, addresses=answered)
         if self.resolver.is_in_hosts_file(host):
             line = f"{' '.join((behind or self.addresses)[:1])} {host}"
             fault = replace(fault, remedy=f"Add {line} to {self.resolver.hosts_file} on this machine.")
         status: CheckStatus = "failed" if fault.severity == "error" else "warning"
-        return Verdict(status, fault.cause, evidence, fault.remedy, addresses=answered, code=fault.code)
+        return CheckOutcome(status, fault.cause, evidence, fault.remedy, addresses=answered, code=fault.code)
 
     async def _gateway_addresses(self) -> tuple[str, ...]:
         return await self.resolver.find_gateway_addresses(self.addresses)
@@ -211,7 +211,7 @@ class NameChecks:
             return ()
         return (await self._ask_authorities(f"{PROBE_LABEL}.{parent}")).addresses
 
-    async def literal(self, endpoint: Endpoint) -> Verdict:
+    async def literal(self, endpoint: Endpoint) -> CheckOutcome:
         """Whether an address in the ledger is still the gateway's."""
         host = endpoint.host
         behind = await self._gateway_addresses()
@@ -219,14 +219,14 @@ class NameChecks:
         if behind:
             evidence = (*evidence, f"the gateway's name resolves to: {' '.join(behind)}")
         if normalize_address(host) in {normalize_address(address) for address in (*self.addresses, *behind)}:
-            return Verdict("ok", f"{host} is the gateway's address", evidence, addresses=(host,))
+            return CheckOutcome("ok", f"{host} is the gateway's address", evidence, addresses=(host,))
         summary = f"{host} is not one of the gateway's addresses ({' '.join((*self.addresses, *behind))})"
         if endpoint.address is None:
             summary = f"{summary}; according to the preset, it routes to the gateway"
-            return Verdict(
+            return CheckOutcome(
                 "warning", summary, evidence, self.remedies.stated(host), addresses=(host,), code="address-stated"
             )
-        return Verdict("failed", summary, evidence, self.remedies.recorded(host), code="address-recorded")
+        return CheckOutcome("failed", summary, evidence, self.remedies.recorded(host), code="address-recorded")
 
 
 def _format_ttl(seconds: int | None) -> str:

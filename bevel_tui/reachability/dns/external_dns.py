@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.reachability.check_kind import CheckKind, Failure, Verdict
+from bevel_tui.reachability.check_kind import CheckKind, CheckOutcome, Failure
 from bevel_tui.reachability.dns import external_dns_log
 from bevel_tui.records.external_dns_annotations import (
     ANNOTATIONS,
@@ -310,7 +310,7 @@ def reason_to_keep(one: Controller, domain: str) -> str | None:
     return None
 
 
-def judge(facts: Facts) -> Verdict:
+def judge(facts: Facts) -> CheckOutcome:
     """The first reason why the record will not be created, or None."""
     controller = choose_controller(
         facts.controllers, facts.domain, facts.service, facts.metadata, is_private=facts.is_private
@@ -370,12 +370,12 @@ def _advise_source(controller: Controller, name: str) -> str:
     return f"Change the arguments of Deployment {name}."
 
 
-def _judge_missing_pod(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> Verdict:
+def _judge_missing_pod(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> CheckOutcome:
     if secret := facts.missing_secret:
         command = advise_credentials(facts.context, controller.namespace, secret, controller.key_of(secret))
         summary = f"external-dns {name} cannot start, because Secret {secret} does not exist"
         remedy = f"Write the credentials to the file that this command reads, and run it: {command}"
-        return Verdict("failed", summary, evidence, remedy, code="external-dns-credentials", command=command)
+        return CheckOutcome("failed", summary, evidence, remedy, code="external-dns-credentials", command=command)
     summary = f"external-dns {name} has no ready pod" + (f": {facts.error}" if facts.error else "")
     remedy = (
         f"Read the external-dns log: {kubectl(facts.context, controller.namespace)} logs deployment/{controller.name}"
@@ -383,14 +383,14 @@ def _judge_missing_pod(facts: Facts, controller: Controller, name: str, evidence
     return _failed_verdict("external-dns-not-ready", summary, evidence, remedy)
 
 
-def _judge_error(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> Verdict:
+def _judge_error(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> CheckOutcome:
     start = kubectl(facts.context, controller.namespace)
     remedy = external_dns_log.advise(facts.error)
     if controller.secrets:
         remedy += (
             f" After a change of its Secret, restart external-dns: {start} rollout restart deployment/{controller.name}"
         )
-    return Verdict(
+    return CheckOutcome(
         "failed" if facts.answered else "warning",
         f"external-dns {name} reports an error: {facts.error}",
         evidence,
@@ -400,12 +400,12 @@ def _judge_error(facts: Facts, controller: Controller, name: str, evidence: tupl
     )
 
 
-def _judge_owner(facts: Facts, one: Controller, name: str, evidence: tuple[str, ...]) -> Verdict:
-    ok = Verdict("ok", f"external-dns {name} creates the records for {facts.domain}", evidence)
+def _judge_owner(facts: Facts, one: Controller, name: str, evidence: tuple[str, ...]) -> CheckOutcome:
+    ok = CheckOutcome("ok", f"external-dns {name} creates the records for {facts.domain}", evidence)
     if one.blind:
         summary = f"external-dns {name} cannot read the zone for {facts.domain}: it does not remove records, and may overwrite other owners' records"
         remedy = f"Add --rfc2136-tsig-axfr to Deployment {name}, and allow its key to transfer the zone (BIND: allow-transfer)."
-        return Verdict("warning", summary, evidence, remedy, code="external-dns-blind")
+        return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-blind")
     if facts.registry is None or next(iter(one.option("registry")), "txt") != "txt":
         return ok
     owners = {owner for texts in facts.registry.values() for text in texts if (owner := owner_of(text)) is not None}
@@ -426,8 +426,8 @@ def _judge_owner(facts: Facts, one: Controller, name: str, evidence: tuple[str, 
             f"the record for {facts.domain} has no owner in the external-dns registry, so external-dns never changes it"
         )
         remedy = "No action is needed as long as the gateway keeps its address. If you remove the record, external-dns recreates it and becomes its owner."
-        return Verdict("warning", summary, evidence, remedy, code="external-dns-unowned")
-    return Verdict("ok", ok.words, evidence)
+        return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-unowned")
+    return CheckOutcome("ok", ok.words, evidence)
 
 
 def owner_of(text: str) -> str | None:
@@ -436,5 +436,5 @@ def owner_of(text: str) -> str | None:
     return fields.get("external-dns/owner") if fields.get("heritage") == "external-dns" else None
 
 
-def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> Verdict:
-    return Verdict("failed", summary, evidence, remedy, code=code)
+def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckOutcome:
+    return CheckOutcome("failed", summary, evidence, remedy, code=code)

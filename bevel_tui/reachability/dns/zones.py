@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.reachability.check_kind import Verdict
+from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns.answers import Server, Zone, words_of
 from bevel_tui.reachability.dns.dnssec import UNSIGNED, SignatureResult, check_signatures
 from bevel_tui.reachability.dns.query import Wire
@@ -95,7 +95,7 @@ async def _ask_server(wire: Wire, server: Server, zone: str) -> ServedZone:
     )
 
 
-def judge(facts: ZoneFacts) -> Verdict:
+def judge(facts: ZoneFacts) -> CheckOutcome:
     """The verdict for a zone. Faults that break names have priority over weaknesses."""
     zone = facts.zone
     if not zone.servers:
@@ -103,20 +103,20 @@ def judge(facts: ZoneFacts) -> Verdict:
             "failed" if zone.code in ("dns-nameserver-unresolvable", "dns-delegation-broken") else "warning"
         )
         remedy = _NO_SERVERS[zone.code or "dns-unreachable"]
-        return Verdict(status, zone.problem or "no authoritative server was found", (), remedy, code=zone.code)
+        return CheckOutcome(status, zone.problem or "no authoritative server was found", (), remedy, code=zone.code)
     evidence = facts.evidence
     lame = [reply for reply in facts.served if reply.state == "lame"]
     silent = [reply for reply in facts.served if reply.state == "silent"]
     serving = [reply for reply in facts.served if reply.state == "serves"]
     if not serving and lame:
         summary = f"no name server for {zone.name} is serving the zone: {lame[0].server.label} {lame[0].words}"
-        return Verdict("failed", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
+        return CheckOutcome("failed", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
     if not serving:
         summary = f"no name server for {zone.name} is responding ({', '.join(reply.server.label for reply in silent)})"
-        return Verdict("warning", summary, evidence, _NO_SERVERS["dns-unreachable"], code="dns-unreachable")
+        return CheckOutcome("warning", summary, evidence, _NO_SERVERS["dns-unreachable"], code="dns-unreachable")
     if facts.signed.fault is not None:
         summary = f"{zone.name}: {facts.signed.words}; validating resolvers return no answer"
-        return Verdict("failed", summary, evidence, _DNSSEC[facts.signed.fault], code=facts.signed.fault)
+        return CheckOutcome("failed", summary, evidence, _DNSSEC[facts.signed.fault], code=facts.signed.fault)
     if lame:
         summary = (
             f"{_join_labels(lame)} is not serving zone {zone.name}"
@@ -125,25 +125,25 @@ def judge(facts: ZoneFacts) -> Verdict:
                 f"{len(lame)} of {len(facts.served)} servers for {zone.name} are not serving the zone ({_join_labels(lame)})"
             )
         )
-        return Verdict("warning", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
+        return CheckOutcome("warning", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
     if silent:
         summary = (
             f"{len(silent)} of {len(facts.served)} servers for {zone.name} are not responding ({_join_labels(silent)})"
         )
         remedy = f"Check whether {silent[0].server.label} is running and port 53 (UDP and TCP) is open. Alternatively, remove the server from the NS records."
-        return Verdict("warning", summary, evidence, remedy, code="dns-server-silent")
+        return CheckOutcome("warning", summary, evidence, remedy, code="dns-server-silent")
     if zone.unresolved:
         summary = f"{zone.name} is delegated to {', '.join(zone.unresolved)}, which has no address"
         remedy = "Correct that name in the NS records of both the zone and its parent, or add an address for it."
-        return Verdict("warning", summary, evidence, remedy, code="dns-nameserver-unresolvable")
+        return CheckOutcome("warning", summary, evidence, remedy, code="dns-nameserver-unresolvable")
     names_in_zone = {name for reply in serving for name in reply.nameservers}
     if zone.nameservers and names_in_zone and names_in_zone != set(zone.nameservers):
         parent_names, zone_names = ", ".join(sorted(zone.nameservers)), ", ".join(sorted(names_in_zone))
         summary = f"the parent delegates {zone.name} to {parent_names}, but the zone lists {zone_names}"
         remedy = "Use the same NS records in the zone and in its parent zone (at the registrar)."
-        return Verdict("warning", summary, evidence, remedy, code="dns-delegation-differs")
+        return CheckOutcome("warning", summary, evidence, remedy, code="dns-delegation-differs")
     count = len({reply.server.name or reply.server.label for reply in serving})
-    return Verdict("ok", f"{zone.name} is served by {count} server{'s' if count > 1 else ''}", evidence)
+    return CheckOutcome("ok", f"{zone.name} is served by {count} server{'s' if count > 1 else ''}", evidence)
 
 
 _NO_SERVERS = {

@@ -14,7 +14,7 @@ from typing import Literal
 
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, Question, Sight, Try
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog, Question, Try
 from bevel_tui.records import address_names
 from bevel_tui.records.checks import CheckResult, CheckStatus, split_target
 from bevel_tui.records.shell import kubectl
@@ -92,7 +92,7 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[Questi
     return tuple(Question(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
 
 
-def find_troubles(asked: Sequence[Question], sight: Sight, here: LocalResults) -> tuple[list[Trouble], list[str]]:
+def find_troubles(asked: Sequence[Question], sight: ProbeLog, here: LocalResults) -> tuple[list[Trouble], list[str]]:
     """The failures on one path, and notes about harmless differences."""
     wrong: list[Trouble] = []
     remarks: list[str] = []
@@ -143,11 +143,11 @@ def find_troubles(asked: Sequence[Question], sight: Sight, here: LocalResults) -
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
+class PodReport:
     """The result of one cluster's pod, or the reason for its absence (`skipped`). Remedies use `context`."""
 
     cluster: str
-    sight: Sight | None = None
+    sight: ProbeLog | None = None
     skipped: str = ""
     remedy: str | None = None
     took: float = 0.0
@@ -157,7 +157,7 @@ class Look:
 
 
 def judge(
-    looks: Sequence[Look],
+    looks: Sequence[PodReport],
     asked: Mapping[str, Sequence[Question]],
     here: Mapping[str, LocalResults],
     *,
@@ -189,7 +189,7 @@ def judge(
     return [*(_judge_pod(look) for look in reported_looks), *paths]
 
 
-def may_heal(look: Look, asked: Mapping[str, Sequence[Question]], here: Mapping[str, LocalResults]) -> bool:
+def may_heal(look: PodReport, asked: Mapping[str, Sequence[Question]], here: Mapping[str, LocalResults]) -> bool:
     """Whether another attempt can help: the pod has a failure that this machine does not have."""
     if look.sight is None:
         return False
@@ -201,7 +201,7 @@ def may_heal(look: Look, asked: Mapping[str, Sequence[Question]], here: Mapping[
     )
 
 
-def _judge_pod(look: Look) -> CheckResult:
+def _judge_pod(look: PodReport) -> CheckResult:
     target = f"a pod in namespace {look.namespace}" if look.namespace else "a pod"
     evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in look.policies)
     if look.sight is None:
@@ -213,10 +213,10 @@ def _judge_pod(look: Look) -> CheckResult:
 
 
 def _judge_path(
-    look: Look,
+    look: PodReport,
     to: str,
     troubles_by_path: Mapping[tuple[str, str], tuple[list[Trouble], list[str]]],
-    looks: Sequence[Look],
+    looks: Sequence[PodReport],
     here: LocalResults,
 ) -> CheckResult:
     target = f"{look.cluster} -> {to}"
@@ -286,7 +286,7 @@ def _describe_failure(pattern: Pattern, cluster: str, to: str, wrong: Sequence[T
     return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
-def _choose_remedy(pattern: Pattern, look: Look, to: str, wrong: Sequence[Trouble]) -> str:
+def _choose_remedy(pattern: Pattern, look: PodReport, to: str, wrong: Sequence[Trouble]) -> str:
     kinds = {trouble.key.partition(" ")[0] for trouble in wrong}
     if pattern == "everywhere":
         return f"First fix the problems that prevent this machine from reaching {to}."
@@ -317,7 +317,7 @@ def _choose_remedy(pattern: Pattern, look: Look, to: str, wrong: Sequence[Troubl
     return f"Allow connections from the nodes in {look.cluster} to {to}: check egress rules, security groups, and the firewall in front of {to}."
 
 
-def _choose_command(pattern: Pattern, look: Look, wrong: Sequence[Trouble]) -> str | None:
+def _choose_command(pattern: Pattern, look: PodReport, wrong: Sequence[Trouble]) -> str | None:
     if pattern == "everywhere":
         return None
     if look.policies and pattern == "inside":
@@ -335,7 +335,7 @@ def _new_result(
     target: str,
     status: CheckStatus,
     summary: str,
-    look: Look,
+    look: PodReport,
     *,
     code: str | None = None,
     evidence: tuple[str, ...] = (),

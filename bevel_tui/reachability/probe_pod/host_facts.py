@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, Question, Sight
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog, Question
 from bevel_tui.records.checks import HOST_FACT
 
 
 def describe_hosts(
     questions: Iterable[Question],
-    log: Sight,
+    log: ProbeLog,
     ports: Mapping[str, Collection[int]],
     certificates: Mapping[tuple[str, int], str],
 ) -> dict[str, str]:

@@ -69,7 +69,7 @@ class Question:
 
 
 @dataclass(frozen=True, slots=True)
-class Sight:
+class ProbeLog:
     """The results in a pod's log.
 
     - `names`: addresses by host, empty if there are none.
@@ -90,7 +90,7 @@ class Sight:
         return [answer for (of, on, _), answer in self.health.items() if (of, on) == (host, port)]
 
 
-def read(lines: Iterable[str]) -> Sight:
+def read(lines: Iterable[str]) -> ProbeLog:
     """Parse a log. Incomplete lines and lines of other programs are skipped."""
     names: dict[str, tuple[str, ...]] = {}
     tcp: dict[tuple[str, int, str], Word] = {}
@@ -112,4 +112,4 @@ def read(lines: Iterable[str]) -> Sight:
                 health[host, int(port), address] = answer
             case [mark, "end", _] if mark == MARK:
                 complete = True
-    return Sight(names, tcp, tls, complete, health)
+    return ProbeLog(names, tcp, tls, complete, health)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, TIMED_OUT, Question, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.shell import kubectl
@@ -58,12 +58,12 @@ def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[Question
     return [Question(e.host, (("tcp", e.port), *_extra_tries(e, probes))) for e in endpoints if not e.exposed]
 
 
-def judge(look: Look, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
+def judge(look: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
     """One result for each endpoint without a route through a gateway."""
     return [_judge_endpoint(look, endpoint, probes) for endpoint in endpoints if not endpoint.exposed]
 
 
-def may_heal(look: Look, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
+def may_heal(look: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
     """Whether another attempt can help: a component does not answer yet."""
     return any(result.status == "failed" for result in judge(look, endpoints, probes))
 
@@ -75,7 +75,7 @@ def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int]
     return ((probe.tries, endpoint.port),) if probe is not None else ()
 
 
-def _judge_endpoint(look: Look, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
+def _judge_endpoint(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
     verdict = (
         AnswerVerdict("skipped", f"not checked: {look.skipped}")
         if look.sight is None
@@ -94,7 +94,7 @@ def _judge_endpoint(look: Look, endpoint: Endpoint, probes: PodProbes) -> CheckR
     )  # fmt: skip
 
 
-def _read_answers(look: Look, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
+def _read_answers(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
     host, port, sight = endpoint.host, endpoint.port, look.sight
     service_and_port = f"{endpoint.service.partition('.')[0]}:{port}"
     if sight is None or not sight.names.get(host):

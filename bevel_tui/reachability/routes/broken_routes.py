@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Protocol
 
-from bevel_tui.reachability.check_kind import Verdict
+from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import normalize_address
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import Certificate
@@ -31,7 +31,7 @@ class Judge:
 
     # ------------------------------------------------------------ the route
 
-    def route(self, endpoint: Endpoint) -> Verdict | None:
+    def route(self, endpoint: Endpoint) -> CheckOutcome | None:
         """Whether an object routes the endpoint to the planned Service. None: no access."""
         planned = Backend.planned(endpoint.service)
         is_tcp, kinds = endpoint.protocol == "tcp", list(GATEWAYS[self.edge.gateway].route_kinds)
@@ -43,7 +43,7 @@ class Judge:
         kinds = [routes[0].kind] if routes else fitting_kinds or kinds
         run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
 
-        def fail(code: str, summary: str, remedy: str = _redeploy_remedy(endpoint)) -> Verdict:
+        def fail(code: str, summary: str, remedy: str = _redeploy_remedy(endpoint)) -> CheckOutcome:
             return _failed_verdict(code, summary, _route_lines(routes), remedy, run)
 
         if not routes:
@@ -76,11 +76,11 @@ class Judge:
             return fail("route-no-upgrade", f"{right[0].words} does not allow WebSocket upgrades (allow_upgrade)")
         return verdict
 
-    def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> Verdict:
+    def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> CheckOutcome:
         for route in routes:
             if route.backend is not None and self._is_planned_backend(route.backend, planned):
                 facts = {"backend": endpoint.service}  # the target of the check route-backend
-                return Verdict("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
+                return CheckOutcome("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
         first = routes[0]
         summary = f"{first.words} points to {first.backend or 'nothing'}, but the plan specifies {planned}"
         return _failed_verdict("route-elsewhere", summary, _route_lines(routes), _redeploy_remedy(endpoint), run)
@@ -96,7 +96,7 @@ class Judge:
 
     # ------------------------------------------------------------ the backend
 
-    def backend(self, endpoint: Endpoint) -> Verdict | None:
+    def backend(self, endpoint: Endpoint) -> CheckOutcome | None:
         """Whether the Service has the port and a ready pod. None: no access."""
         planned = Backend.planned(endpoint.service)
         if self.edge.of("Service") is None or self.edge.of("EndpointSlice") is None:
@@ -121,7 +121,7 @@ class Judge:
             )
             remedy = f"Find out why the Service's pods are not ready: {self._kubectl} -n {planned.namespace} get pods."
             return _failed_verdict("route-nobody-ready", summary, facts, remedy, run)
-        return Verdict("ok", f"{len(ready)} ready behind Service {service_name}", (f"ready: {', '.join(ready)}",))
+        return CheckOutcome("ok", f"{len(ready)} ready behind Service {service_name}", (f"ready: {', '.join(ready)}",))
 
     def _pods_behind(self, planned: Backend, port: str | None) -> tuple[list[str], list[str]]:
         ready: list[str] = []
@@ -144,7 +144,7 @@ class Judge:
 
     # ------------------------------------------------------------ the gateway's own certificate
 
-    def certificate(self, endpoint: Endpoint, now: datetime | None = None) -> Verdict | None:
+    def certificate(self, endpoint: Endpoint, now: datetime | None = None) -> CheckOutcome | None:
         """Whether the gateway has a certificate for the host. None: it needs none (passthrough, plain), or this is
         unknown."""
         host = self._find_host(endpoint)
@@ -184,9 +184,11 @@ class Judge:
             summary = f"the certificate in Secret {secret} expired on {certificate.expires:%Y-%m-%d}"
             remedy = "To renew the certificate, delete the Secret and deploy again, or store a new certificate in the Secret."
             return _failed_verdict("route-expired", summary, certificate.evidence(), remedy, run)
-        return Verdict("ok", f"Secret {secret} contains the certificate for {endpoint.host}", certificate.evidence())
+        return CheckOutcome(
+            "ok", f"Secret {secret} contains the certificate for {endpoint.host}", certificate.evidence()
+        )
 
-    def served(self, endpoint: Endpoint, fingerprint: str) -> Verdict | None:
+    def served(self, endpoint: Endpoint, fingerprint: str) -> CheckOutcome | None:
         """Whether the gateway uses the certificate in its Secret. None: unknown."""
         verdict = self.certificate(endpoint)
         if verdict is None or not verdict.passed:
@@ -213,7 +215,7 @@ class Judge:
 
     # ------------------------------------------------------------ the address
 
-    def address(self, endpoint: Endpoint, addresses: Sequence[str]) -> Verdict | None:
+    def address(self, endpoint: Endpoint, addresses: Sequence[str]) -> CheckOutcome | None:
         """Whether an Ingress' status has the gateway's address, because external-dns uses it. None: no Ingress has an
         address."""
         addresses_by_route: dict[str, list[str]] = {}
@@ -232,8 +234,8 @@ class Judge:
                 sentence = f"{route_name} has the address {' '.join(stated_addresses)}, but the gateway has {' '.join(addresses)}"
                 remedy = "Configure the gateway to publish its own Service (--publish-service), or clear the outdated status."
                 run = f"{self._kubectl} get ingress -A"
-                return Verdict("warning", sentence, (), remedy, code="route-other-address", command=run)
-        return Verdict("ok", f"{next(iter(addresses_by_route))} has the gateway's address", ())
+                return CheckOutcome("warning", sentence, (), remedy, code="route-other-address", command=run)
+        return CheckOutcome("ok", f"{next(iter(addresses_by_route))} has the gateway's address", ())
 
     def _show_command(self, obj: Object) -> str:
         meta = get_metadata(obj)
@@ -250,20 +252,22 @@ def _route_lines(routes: Sequence[Route]) -> tuple[str, ...]:
     return tuple(f"{r.words} -> {r.backend}{', TLS passed through' if r.passthrough else ''}" for r in routes)
 
 
-def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: str, command: str) -> Verdict:
-    return Verdict("failed", summary, evidence, remedy, code=code, command=command)
+def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: str, command: str) -> CheckOutcome:
+    return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
 
 #: reads the present routes of a cluster; None: no access
 ReadEdge = Callable[[], Awaitable[Edge | None]]
 #: there is nothing to compare: the check passes without a result
-UNKNOWN = Verdict("ok", "")
+UNKNOWN = CheckOutcome("ok", "")
 
 
 class Ask(Protocol):
     """Runs a check once for all callers."""
 
-    async def __call__(self, check: str, target: str, attempt: Callable[[], Awaitable[Verdict]], /) -> Verdict: ...
+    async def __call__(
+        self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]], /
+    ) -> CheckOutcome: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -278,7 +282,7 @@ class ObjectChecks:
     addresses: tuple[str, ...]
     kubectl: str
 
-    async def cause(self, endpoint: Endpoint) -> Verdict | None:
+    async def cause(self, endpoint: Endpoint) -> CheckOutcome | None:
         """The object that differs from the plan, if there is one. It causes the failures of later checks."""
         if self.read is None or await self.read() is None:
             return None
@@ -291,13 +295,13 @@ class ObjectChecks:
         await self._check("route-address", address, lambda judge: judge.address(endpoint, self.addresses))
         return next((verdict for verdict in (backend, certificate) if not verdict.passed), None)
 
-    async def served(self, endpoint: Endpoint, shaken: Verdict) -> None:
+    async def served(self, endpoint: Endpoint, shaken: CheckOutcome) -> None:
         """Whether the certificate from a handshake is the one that the gateway should use."""
         if self.read is not None and "certificate" in shaken.facts:
             fingerprint = shaken.facts["certificate"]
             await self._check("route-certificate", endpoint.host, lambda judge: judge.served(endpoint, fingerprint))
 
-    async def _certificate(self, endpoint: Endpoint) -> Verdict:
+    async def _certificate(self, endpoint: Endpoint) -> CheckOutcome:
         """Report the certificate only if it is wrong. `served` checks later whether the gateway uses it."""
         edge = await self.read() if self.read is not None else None
         verdict = None if edge is None else Judge(edge, self.kubectl).certificate(endpoint)
@@ -305,15 +309,15 @@ class ObjectChecks:
             return UNKNOWN
         return await self._check("route-certificate", endpoint.host, lambda judge: judge.certificate(endpoint))
 
-    async def _check(self, check: str, target: str, question: Callable[[Judge], Verdict | None]) -> Verdict:
-        async def attempt() -> Verdict:
+    async def _check(self, check: str, target: str, question: Callable[[Judge], CheckOutcome | None]) -> CheckOutcome:
+        async def attempt() -> CheckOutcome:
             edge = await self.read() if self.read is not None else None
             return (None if edge is None else question(Judge(edge, self.kubectl))) or UNKNOWN
 
         return await self.ask(check, target, attempt)
 
 
-async def report_as_consequence(asking: Awaitable[Verdict], cause: Verdict | None) -> Verdict:
+async def report_as_consequence(asking: Awaitable[CheckOutcome], cause: CheckOutcome | None) -> CheckOutcome:
     """A failure behind a wrong object, reported as its consequence."""
     verdict = await asking
     if verdict.passed or cause is None:

@@ -14,7 +14,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.records.preset_problem import Problem, YamlPath, error, printable
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, printable
 
 MAX_DEPTH = 40
 #: the most values after aliases are expanded; a preset of a hundred organizations has about two thousand
@@ -62,7 +62,7 @@ class Tree:
 
     data: Any
     lines: dict[YamlPath, int] = field(default_factory=dict)
-    problems: list[Problem] = field(default_factory=list)
+    problems: list[PresetProblem] = field(default_factory=list)
     texts: dict[YamlPath, str] = field(default_factory=dict)
 
     def line(self, path: YamlPath) -> int:

@@ -20,9 +20,8 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.endpoint_commands import call, find_loopbacks
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.reachability import endpoints
-from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import clean
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

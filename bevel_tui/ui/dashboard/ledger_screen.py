@@ -37,9 +37,8 @@ from bevel_tui.views.ledger_explorer import (
     list_details,
 )
 from bevel_tui.views.problems import format_problem, from_error
-from bevel_tui.views.run_panels import wrap
 from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

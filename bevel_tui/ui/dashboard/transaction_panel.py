@@ -17,7 +17,7 @@ from bevel_tui.records.shell import quoted
 from bevel_tui.ui.widgets.dialog import show_error
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.question_dialog import Question, QuestionDialog
-from bevel_tui.views import run_panels
+from bevel_tui.views import text_width
 from bevel_tui.views.ledger_explorer import count_arrivals, format_json_value
 from bevel_tui.views.state_labels import Line, clean, glyph, style
 from bevel_tui.views.text_width import Canvas
@@ -90,7 +90,7 @@ class TransactionPanel(Lines):
         """Show the state of the last call. `heights` tell which clusters have its block."""
         if self.command:
             canvas = Canvas(self.room)
-            command = run_panels.command(canvas, self.command)
+            command = text_width.command(canvas, self.command)
             lines = self._list_outcome(canvas, heights)
             fits = len(command) <= 2 and all(sum(len(text) for text, _ in line) <= canvas.width for line in command)
             lines += command if fits else [canvas.fit((f"  {self.command}", "cyan"))]
@@ -109,11 +109,11 @@ class TransactionPanel(Lines):
             for cluster, (arrived, nodes) in count_arrivals(heights, outcome.channel, outcome.block).items():
                 state = "ok" if arrived else "running"
                 spans += [(f"  {glyph(state)} {cluster}", style(state)), (f" {arrived}/{nodes} nodes", "dim")]
-            lines += run_panels.wrap(canvas, *spans)
+            lines += text_width.wrap(canvas, *spans)
         facts = [f"result: {format_json_value(outcome.result)}"] if outcome.result is not None else []
         facts += [f"event: {event.name}" for event in outcome.events]
         lines += [canvas.fit(clean("  ".join(facts)))] if facts else []
-        return lines + (run_panels.wrap(canvas, (clean(outcome.note), "yellow")) if outcome.note else [])
+        return lines + (text_width.wrap(canvas, (clean(outcome.note), "yellow")) if outcome.note else [])
 
 
 def _describe_contracts(known: Sequence[Contract]) -> str:

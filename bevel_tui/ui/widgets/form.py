@@ -19,7 +19,7 @@ from textual.message import Message
 from textual.widget import Widget
 from textual.widgets import Input, Static
 
-from bevel_tui.records.preset_problem import Problem, YamlPath
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice
@@ -131,7 +131,7 @@ class FieldRow(Widget):
         super().__init__(classes="field -listed" if field.question else "field")
         self.field = field
         self._draft = draft
-        self._complaint: tuple[Problem | None, Note | None, str] = (None, None, "")
+        self._complaint: tuple[PresetProblem | None, Note | None, str] = (None, None, "")
         self._problem: Static | None = None
         self.control: TypedField | Choice
         name = f"field-{field.id}"
@@ -216,11 +216,11 @@ class FieldRow(Widget):
             self.control.put(self.shown())
         self.follow()
 
-    def complain(self, problems: Sequence[Problem], note: Note | None = None) -> None:
+    def complain(self, problems: Sequence[PresetProblem], note: Note | None = None) -> None:
         """Show the first problem below the field. Without problems, show the note or the
         meaning of the chosen value.
         """
-        first_problem: Problem | None = next(iter(problems), None)
+        first_problem: PresetProblem | None = next(iter(problems), None)
         if (first_problem, note, self._explain_choice) == self._complaint:
             return
         self._complaint = (first_problem, note, self._explain_choice)
@@ -480,7 +480,7 @@ class Form(VerticalScroll, can_focus=False):
             path = row.field.path
             row.complain(self._problems_at(judgement, path), self._notes.get(path))
 
-    def _problems_at(self, judgement: Judgement, path: YamlPath) -> list[Problem]:
+    def _problems_at(self, judgement: Judgement, path: YamlPath) -> list[PresetProblem]:
         problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
         if self.strict or path in self._touched or self._draft.said(path) is not None:
             return problems

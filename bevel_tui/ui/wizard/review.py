@@ -22,7 +22,7 @@ from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.preset_problem import Problem, YamlPath, format_path
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import content_spans
 from bevel_tui.ui.widgets.dialog import Answer, Dialog
@@ -92,7 +92,7 @@ class ReviewScreen(StepScreen):
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__(setup, editing=editing, focus=focus)
         self._view: View = "needs"
-        self._problems: tuple[Problem, ...] = ()
+        self._problems: tuple[PresetProblem, ...] = ()
         #: the judgement that is shown
         self._judgement: Judgement | None = None
         #: the network that is being compared with its clusters, and the result; None until they have answered

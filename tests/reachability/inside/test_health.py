@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.reachability.catalogue import BY_ID
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
-from bevel_tui.reachability.probe_pod.script import Question, Sight
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import ProbeLog, Question
 from bevel_tui.records.steps import Endpoint
 
 NODE = Endpoint(
@@ -20,9 +20,9 @@ BESU = replace(NODE, id="east/besu/p2p", health=None)
 HOST = "node-0.oem-subs.svc.cluster.local"
 
 
-def look(*answers: str) -> Look:
+def look(*answers: str) -> PodReport:
     told = {(HOST, 9933, f"10.0.0.{n}"): answer for n, answer in enumerate(answers)}
-    return Look("east", Sight(complete=True, health=told), context="kind-east", namespace="oem-subs")
+    return PodReport("east", ProbeLog(complete=True, health=told), context="kind-east", namespace="oem-subs")
 
 
 def says(peers: int, syncing: str = "false") -> str:
@@ -67,18 +67,18 @@ def test_every_answer_is_judged(
 
 
 def test_checks_without_a_pod_are_skipped_with_the_reason() -> None:
-    (found,) = health.judge(Look("east", skipped="pods are not allowed: quota"), [NODE], 6)
+    (found,) = health.judge(PodReport("east", skipped="pods are not allowed: quota"), [NODE], 6)
     assert (found.status, found.summary) == ("skipped", "not checked: pods are not allowed: quota")
-    assert not health.may_heal(Look("east", skipped="quota"), [NODE], 6)
+    assert not health.may_heal(PodReport("east", skipped="quota"), [NODE], 6)
 
 
 NOW = 1_800_000_000
 
 
-def finalized(cluster: str, number: int, age: int, first: str = "0xaa") -> Look:
+def finalized(cluster: str, number: int, age: int, first: str = "0xaa") -> PodReport:
     made = ((NOW - age) * 1000).to_bytes(8, "little").hex()
     answer = f"{says(3)};number={hex(number)};made=0x{made};first={first};now={NOW}"
-    return Look(cluster, Sight(complete=True, health={(HOST, 9933, "10.0.0.1"): answer}))
+    return PodReport(cluster, ProbeLog(complete=True, health={(HOST, 9933, "10.0.0.1"): answer}))
 
 
 @pytest.mark.parametrize(
@@ -95,7 +95,7 @@ def finalized(cluster: str, number: int, age: int, first: str = "0xaa") -> Look:
     ],
 )
 def test_finalized_blocks_are_compared_with_other_clusters(
-    others: list[Look], status: str, code: str | None, words: str
+    others: list[PodReport], status: str, code: str | None, words: str
 ) -> None:
     looks = [finalized("east", 40, 12), *others]
     (found,) = health.compare(looks, {look.cluster: [NODE] for look in looks}, "east")

@@ -8,9 +8,9 @@ import pytest
 
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
-from bevel_tui.reachability.probe_pod.cluster_paths import Look, judge, questions, results_by_cluster
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, judge, questions, results_by_cluster
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, Question, Sight
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog, Question
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 
@@ -40,8 +40,8 @@ def here(cluster: str, *, dead: bool = False) -> list[CheckResult]:
     ]
 
 
-def well() -> Sight:
-    return Sight(
+def well() -> ProbeLog:
+    return ProbeLog(
         {host(c): (ADDRESS[c],) for c in ADDRESS},
         {(host(c), 443, ADDRESS[c]): "open" for c in ADDRESS},
         {(host(c), 443, ADDRESS[c]): PRINT[c] for c in ADDRESS},
@@ -49,14 +49,14 @@ def well() -> Sight:
     )
 
 
-def matrix(east: Sight, west: Sight, *, dead: str = "", **look: object) -> dict[str, CheckResult]:
+def matrix(east: ProbeLog, west: ProbeLog, *, dead: str = "", **look: object) -> dict[str, CheckResult]:
     known = results_by_cluster([r for c in ADDRESS for r in here(c, dead=c == dead)])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    looks = [Look("east", east, context="kind-east", namespace="n", **look), Look("west", west)]  # type: ignore[arg-type]
+    looks = [PodReport("east", east, context="kind-east", namespace="n", **look), PodReport("west", west)]  # type: ignore[arg-type]
     return {r.target: r for r in judge(looks, asked, known) if r.id == "cluster-path"}
 
 
-def with_tcp(word: str, *clusters: str) -> Sight:
+def with_tcp(word: str, *clusters: str) -> ProbeLog:
     sight = well()
     return replace(
         sight,
@@ -65,7 +65,7 @@ def with_tcp(word: str, *clusters: str) -> Sight:
     )
 
 
-def with_names(cluster: str, *addresses: str, word: str = "open") -> Sight:
+def with_names(cluster: str, *addresses: str, word: str = "open") -> ProbeLog:
     sight = well()
     key = (host(cluster), 443)
     return replace(
@@ -76,7 +76,7 @@ def with_names(cluster: str, *addresses: str, word: str = "open") -> Sight:
     )  # fmt: skip
 
 
-def with_certificate(cluster: str, shown: str | None) -> Sight:
+def with_certificate(cluster: str, shown: str | None) -> ProbeLog:
     sight = well()
     return replace(sight, tls={**sight.tls, (host(cluster), 443, ADDRESS[cluster]): shown})
 
@@ -175,7 +175,7 @@ def test_closed_port_is_reported_once():
 def test_without_a_pod_its_row_is_skipped_and_says_why():
     known = results_by_cluster([r for c in ADDRESS for r in here(c)])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    looks = [Look("east", None, skipped="pods are not allowed: exceeded quota"), Look("west", well())]
+    looks = [PodReport("east", None, skipped="pods are not allowed: exceeded quota"), PodReport("west", well())]
     results = judge(looks, asked, known)
     skipped = [r for r in results if r.status == "skipped"]
     assert {(r.id, r.target) for r in skipped} == {
@@ -193,7 +193,7 @@ def test_pods_do_not_resolve_missing_names():
     known = results_by_cluster([*here("east"), broken])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
     assert asked["west"] == ()
-    cells = {r.target: r for r in judge([Look("east", well())], asked, known)}
+    cells = {r.target: r for r in judge([PodReport("east", well())], asked, known)}
     assert (cells["east -> west"].status, cells["east -> west"].summary) == ("skipped", "not checked: no such name")
 
 

@@ -12,13 +12,13 @@ import ssl
 
 import pytest
 
-from bevel_tui.reachability.probe_pod.script import MARK, SCRIPT, TIMED_OUT, TIMESTAMP, Question, Sight, read
+from bevel_tui.reachability.probe_pod.script import MARK, SCRIPT, TIMED_OUT, TIMESTAMP, ProbeLog, Question, read
 
 needs = [program for program in ("sh", "curl", "openssl", "getent") if shutil.which(program) is None]
 runs = pytest.mark.skipif(bool(needs), reason=f"the script's programs are not here: {', '.join(needs)}")
 
 
-async def run(*questions: Question, timeout: str = "1", path: str = "/usr/bin:/bin") -> Sight:
+async def run(*questions: Question, timeout: str = "1", path: str = "/usr/bin:/bin") -> ProbeLog:
     process = await asyncio.create_subprocess_exec(
         "/bin/sh", "-c", SCRIPT, "probe", *(q.argument for q in questions),
         env={"PATH": path, "PROBE_TIMEOUT": timeout}, stdout=asyncio.subprocess.PIPE,
@@ -142,7 +142,7 @@ async def test_script_logs_a_nodes_health_answer_unchanged():
 def test_incomplete_or_foreign_logs_give_no_result():
     assert not read(["sh: curl: not found", f"{MARK} name a.test 192.0.2.1"]).complete
     odd = read([f"{MARK} tcp a.test x 192.0.2.1 open -", f"{MARK} tcp a.test 80 192.0.2.1 splendid -", "", MARK])
-    assert odd == Sight()
+    assert odd == ProbeLog()
 
 
 def test_questions_survive_the_way_through_arguments():

@@ -12,8 +12,8 @@ from bevel_tui.platforms.ethereum.checks import pod_probes
 from bevel_tui.platforms.fabric.health.checks import POD_PROBES
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.probe_pod import services
-from bevel_tui.reachability.probe_pod.cluster_paths import Look
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, Sight
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog
 from bevel_tui.records.steps import CheckStep, Endpoint
 
 ADDRESS = "10.96.0.9"
@@ -28,10 +28,10 @@ ETH = '[{{"jsonrpc":"2.0","id":1,"result":"{height}"}},{{"jsonrpc":"2.0","id":2,
 
 def look(
     endpoint: Endpoint, *, word: str = "open", answer: str = "-", shown: str | None = "ab", **more: object
-) -> Look:
+) -> PodReport:
     at = (endpoint.host, endpoint.port, ADDRESS)
-    sight = Sight({endpoint.host: (ADDRESS,)}, {at: word}, {at: shown}, True, {at: answer})  # type: ignore[dict-item]
-    return Look("east", sight=sight, namespace="org", context="kind-east", **more)  # type: ignore[arg-type]
+    sight = ProbeLog({endpoint.host: (ADDRESS,)}, {at: word}, {at: shown}, True, {at: answer})  # type: ignore[dict-item]
+    return PodReport("east", sight=sight, namespace="org", context="kind-east", **more)  # type: ignore[arg-type]
 
 
 CASES = {

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.organizations import domain_of, namespace_of
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization, PlatformSettings
-from bevel_tui.records.preset_problem import Problem, YamlPath, format_path, warning
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, warning
 from bevel_tui.records.text.strict_yaml_parser import Tree
 
 #: the registry of the images that Bevel builds
@@ -277,7 +277,7 @@ class Writing:
     """A Network that is being converted to a network.yaml."""
 
     network: Network
-    lost: list[Problem] = field(default_factory=list)
+    lost: list[PresetProblem] = field(default_factory=list)
     _ports: dict[tuple[str, str, str], int] | None = None
 
     def lose(self, path: YamlPath, why: str) -> None:

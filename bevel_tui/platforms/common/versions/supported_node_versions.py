@@ -12,7 +12,7 @@ from typing import Literal
 from urllib.parse import urlsplit
 
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import Problem, error, warning
+from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 Version = tuple[int, ...]
 
@@ -78,7 +78,7 @@ def has_own_charts(network: Network) -> bool:
     return source is not None and urlsplit(source.repository or "").hostname not in PUBLIC_HOSTS
 
 
-def report_obstacle(network: Network, title: str, obstacle: Obstacle | None) -> Iterator[Problem]:
+def report_obstacle(network: Network, title: str, obstacle: Obstacle | None) -> Iterator[PresetProblem]:
     """The problem of a version that does not start: an error, or a warning if the charts are the user's own or the nodes
     were deployed by others and run."""
     if obstacle is None:

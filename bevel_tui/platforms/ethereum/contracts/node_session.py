@@ -57,7 +57,7 @@ async def open_session(
                 facts = int(chain_id["result"], 16), str(genesis["result"]["hash"])
             except (ProbeError, LedgerUnreadable) as error:
                 problems.append(
-                    f"{listed_node.endpoint.release}: {error.words if isinstance(error, ProbeError) else error.reason}"
+                    f"{listed_node.endpoint.release}: {error.words if isinstance(error, ProbeError) else error.problem.cause}"
                 )
                 continue
             except (KeyError, TypeError, ValueError):

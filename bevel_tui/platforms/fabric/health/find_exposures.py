@@ -9,13 +9,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.exposure import Exposure, NamespaceObjects, find_docker_sockets, find_secret_readers
+from bevel_tui.platforms.common.exposure import NamespaceObjects, find_docker_sockets, find_secret_readers
 from bevel_tui.platforms.fabric.steps.release_builder import View
 from bevel_tui.reachability.protocols.http import as_json, http
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object, get_name, get_pod_spec, get_spec
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
 _KNOWN, _PLAIN = "exposure-known-password", "exposure-plain-password"
@@ -37,7 +38,7 @@ async def probe_log_level(endpoint: Endpoint, target: Target, trust: Trust | Non
     return ProbeResult("the route does not offer /logspec", evidence, {})
 
 
-def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Exposure]:
+def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     """See `Checks.find_exposures`."""
     passwords = list(dict.fromkeys((*_find_ca_passwords(objects), *_find_database_passwords(objects))))
     for code, summary in (
@@ -45,14 +46,16 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
         (_PLAIN, "its passwords are stored outside Secrets"),
     ):
         if evidence := tuple(sentence for password_code, sentence in passwords if password_code == code):
-            yield Exposure(code, summary, evidence)
+            yield Problem(summary, code=code, evidence=evidence)
     services = [
         f"Service {get_name(service)} has port {_COUCHDB_PORT}"
         for service in objects.of("Service")
         if any(port.get("targetPort") == _COUCHDB_PORT for port in get_spec(service).get("ports") or ())
     ]
     if services:
-        yield Exposure("exposure-admin-port", "every pod of the cluster can reach its CouchDB", tuple(services))
+        yield Problem(
+            "every pod of the cluster can reach its CouchDB", code="exposure-admin-port", evidence=tuple(services)
+        )
     yield from find_secret_readers(objects)
     if not View(network).builds_chaincode(organization):
         yield from find_docker_sockets(objects)

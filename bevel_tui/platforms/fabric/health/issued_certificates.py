@@ -92,8 +92,8 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
     if reports["count"] != [str(len(issued))]:
         reason = answer.refused or next(iter(reports["refused"]), "the list is incomplete")
         remedy = (
-            answer.remedy or "Close the network again, or log in to the CA and run: fabric-ca-client certificate list"
-        )
+            answer.problem.remedy if answer.problem else ""
+        ) or "Close the network again, or log in to the CA and run: fabric-ca-client certificate list"
         summary = f"its certificates could not be listed: {reason}"
         return result.model_copy(update={"status": "warning", "code": UNLISTED, "summary": summary, "remedy": remedy})
     ca_admin = ca_admin_name(organization)

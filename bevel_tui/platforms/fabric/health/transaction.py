@@ -49,8 +49,8 @@ async def prove(network: Network, pods: Pods) -> CheckResult:
     chaincode, sender = next((pair for pair in ours if pair[0].check), ours[0])
     members = [by_name[name] for name in chaincode.organizations]
     answer = await pods.run(command(network, chaincode, sender, members))
-    if answer.refused:
-        return nothing_sent(network, sender.cluster, answer.refused, answer.remedy)
+    if problem := answer.problem:
+        return nothing_sent(network, sender.cluster, problem.cause, problem.remedy or None)
     return judge(answer.lines, network, chaincode, sender, members)
 
 

@@ -129,7 +129,7 @@ class _GroupReader:
             if all_refused and not self._has_heights:
                 raise refusals[0][1]
             for reader, refusal in refusals if all_refused else ():
-                for height in self._refuse(reader, f"its blocks cannot be read: {refusal.reason}"):
+                for height in self._refuse(reader, f"its blocks cannot be read: {refusal.problem.cause}"):
                     yield height
             if not self._query.follow:
                 return
