@@ -29,7 +29,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.watch.watched_kinds import reduce_object
 
 
@@ -107,7 +107,7 @@ async def measure(clusters: list[ClusterSnapshot], changes: int) -> None:
     async def entered() -> AsyncIterator[Synthetic]:
         yield watch
 
-    screen = Timed(Source(entered(), clock=time.time))
+    screen = Timed(SnapshotSource(entered(), clock=time.time))
     app = BevelApp(screen)
     app.animation_level = "none"
     async with app.run_test(size=(120, 40)) as pilot:

@@ -17,7 +17,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common import pod_policy
-from bevel_tui.platforms.common.adoption_records import InstalledRelease, Member
+from bevel_tui.platforms.common.adoption_records import AdoptedMember, InstalledRelease
 from bevel_tui.platforms.common.chart_values import text
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.names_and_ports import releases
@@ -30,7 +30,7 @@ from bevel_tui.records.steps import ReleaseStep
 Setting = tuple[str, Any]
 
 
-def describe_pods(network: Network, members: Iterable[Member]) -> dict[str, Any]:
+def describe_pods(network: Network, members: Iterable[AdoptedMember]) -> dict[str, Any]:
     """Return `pods` with each setting that all its places share, unless a new node would get it anyway."""
     planned = {
         (step.organization, step.release): step for step in build(network).steps if isinstance(step, ReleaseStep)

@@ -16,15 +16,15 @@ from typing import Any, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_client
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import Cluster, Objects
+from bevel_tui.clusters.interfaces import ClusterClient, Objects
 from bevel_tui.clusters.observe import evaluate_in
 from bevel_tui.deploy.decide.cluster_view import ClusterView
 from bevel_tui.deploy.decide.gitops_releases import running_tags
 from bevel_tui.helm.argocd_applications import IN_CLUSTER, application_release, values_files
 from bevel_tui.helm.release_records import decode
-from bevel_tui.helm.running_values import Running, merge_values, nest_value, running
+from bevel_tui.helm.running_values import RevisionValues, merge_values, nest_value, running
 from bevel_tui.kube.client import ApiError
-from bevel_tui.platforms.common.adoption_records import InstalledRelease, Place, natural_key
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, natural_key
 from bevel_tui.platforms.common.module_protocols import Adoption
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.errors import BevelError, Code
@@ -38,7 +38,7 @@ from bevel_tui.survey.providers import find_gateways
 _RECORDS = "owner=helm,status!=superseded,status!=uninstalled,status!=uninstalling"
 
 
-class Source(NamedTuple):
+class ContextSource(NamedTuple):
     """A context of one kubeconfig file."""
 
     kubeconfig: str
@@ -54,7 +54,7 @@ class ClusterContents:
     """
 
     context: str
-    places: Mapping[str, Sequence[Place]]
+    places: Mapping[str, Sequence[AdoptedNamespace]]
     gateways: Sequence[FoundGateway] | None
     managed: frozenset[str] = frozenset()
     #: files in a Git repository with further values of a release, by ``context/namespace/release``
@@ -62,7 +62,7 @@ class ClusterContents:
     #: what Helm did not complete, by ``context/namespace/release``: the end of a sentence about the release
     incomplete: Mapping[str, str] = field(default_factory=dict)
     #: the kubeconfig and its context, if `context` is another name for the cluster
-    source: Source | None = None
+    source: ContextSource | None = None
 
 
 async def read_clusters(
@@ -70,7 +70,7 @@ async def read_clusters(
     namespaces: Sequence[str] = (),
     kubeconfig: str | None = None,
     connect: Connect = connect_client,
-    sources: Mapping[str, Source] = MappingProxyType({}),
+    sources: Mapping[str, ContextSource] = MappingProxyType({}),
 ) -> list[ClusterContents]:
     """Read the clusters of all contexts at the same time, without `namespaces` in all of their namespaces.
 
@@ -80,8 +80,8 @@ async def read_clusters(
     """
     async with AsyncExitStack() as stack:
 
-        async def opened(context: str) -> Cluster:
-            source = sources.get(context, Source(kubeconfig or "", context))
+        async def opened(context: str) -> ClusterClient:
+            source = sources.get(context, ContextSource(kubeconfig or "", context))
             client = await connect(source.context, source.kubeconfig or None)
             stack.push_async_callback(client.close)
             return client
@@ -95,7 +95,7 @@ async def read_clusters(
         return [replace(cluster, source=sources.get(cluster.context)) for cluster in clusters]
 
 
-async def _read_applications(clients: Mapping[str, Cluster]) -> dict[str, list[Mapping[str, Any]]]:
+async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, list[Mapping[str, Any]]]:
     """Argo CD's Applications, by the context of their destination cluster."""
     applications_by_context: dict[str, list[Mapping[str, Any]]] = {context: [] for context in clients}
     for home, client in clients.items():
@@ -113,7 +113,7 @@ async def _read_applications(clients: Mapping[str, Cluster]) -> dict[str, list[M
 
 
 async def _read_cluster(
-    context: str, client: Cluster, namespaces: Sequence[str], applied: Sequence[Mapping[str, Any]]
+    context: str, client: ClusterClient, namespaces: Sequence[str], applied: Sequence[Mapping[str, Any]]
 ) -> ClusterContents:
     try:
         # with HELM_DRIVER=configmap, the records are in ConfigMaps
@@ -150,13 +150,13 @@ async def _read_cluster(
                 releases.append(await _with_tags(client, release, platform(charts[release.chart]).adoption()))
                 if values_files(application):
                     files[f"{context}/{release.namespace}/{release.name}"] = values_files(application)
-        places: dict[str, list[Place]] = {}
+        places: dict[str, list[AdoptedNamespace]] = {}
         for namespace in sorted({r.namespace for r in releases if r.chart in charts}):
             namespace_releases = [r for r in releases if r.namespace == namespace]
             kind = next(charts[r.chart] for r in namespace_releases if r.chart in charts)
             maps = await client.list("v1", "ConfigMap", namespace)
             places.setdefault(kind, []).append(
-                Place(
+                AdoptedNamespace(
                     cluster=context,
                     namespace=namespace,
                     releases=sorted(
@@ -185,7 +185,7 @@ async def _read_cluster(
         raise cluster_error(client, ApiError(200, "Unreadable", str(error))) from None
 
 
-async def _record_namespaces(client: Cluster, namespaces: Sequence[str]) -> list[str]:
+async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -> list[str]:
     """Other namespaces in which Flux keeps the records of releases in these ones [helm-controller: storageNamespace]."""
     if not namespaces:
         return []
@@ -217,7 +217,7 @@ def _select_current(records: Iterable[Mapping[str, Any]]) -> list[Mapping[str, A
     return [record for _, _, record in newest_records.values()]
 
 
-async def _is_in_cluster(client: Cluster, record: Mapping[str, Any]) -> bool:
+async def _is_in_cluster(client: ClusterClient, record: Mapping[str, Any]) -> bool:
     """Whether the objects of a release exist: one of its workloads, or any object if it has no workload."""
     release = decode(record)
     workloads = [ref for ref in release.refs() if ref.kind in {"StatefulSet", "Deployment"}]
@@ -228,7 +228,7 @@ async def _is_in_cluster(client: Cluster, record: Mapping[str, Any]) -> bool:
     return False
 
 
-async def _with_tags(client: Cluster, release: Running, adoption: Adoption | None) -> Running:
+async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: Adoption | None) -> RevisionValues:
     """The release with the running versions as defaults, because the Application may not contain the chart's values
     in Git."""
     step = ReleaseStep(
@@ -248,7 +248,7 @@ async def _with_tags(client: Cluster, release: Running, adoption: Adoption | Non
     return replace(release, defaults=defaults)
 
 
-async def _list_objects(client: Cluster, kind: str, namespaces: Iterable[str], *, labels: str) -> Objects:
+async def _list_objects(client: ClusterClient, kind: str, namespaces: Iterable[str], *, labels: str) -> Objects:
     """Objects of the given namespaces, or of all. Raises ApiError."""
     if not namespaces:
         return await client.list("v1", kind, labels=labels)
@@ -258,7 +258,7 @@ async def _list_objects(client: Cluster, kind: str, namespaces: Iterable[str], *
     return [item for object_list in object_lists for item in object_list]
 
 
-async def _find_gateways(client: Cluster) -> Sequence[FoundGateway] | None:
+async def _find_gateways(client: ClusterClient) -> Sequence[FoundGateway] | None:
     try:
         return find_gateways(await client.list("v1", "Service"))
     except ApiError as error:
@@ -267,7 +267,7 @@ async def _find_gateways(client: Cluster) -> Sequence[FoundGateway] | None:
         raise
 
 
-def _convert_release(release: Running) -> InstalledRelease:
+def _convert_release(release: RevisionValues) -> InstalledRelease:
     return InstalledRelease(
         name=release.name,
         chart=release.chart,
@@ -279,5 +279,5 @@ def _convert_release(release: Running) -> InstalledRelease:
     )
 
 
-async def _list_applications(client: Cluster) -> tuple[Object, ...]:
+async def _list_applications(client: ClusterClient) -> tuple[Object, ...]:
     return await evaluate_in(client, lambda running: ClusterView(running, client.context).applications())

@@ -16,7 +16,7 @@ from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Cluster, Gateway, Network
 from bevel_tui.network.rules import is_refusal
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.common.adoption_records import Description, InstalledRelease, Member, Place
+from bevel_tui.platforms.common.adoption_records import AdoptedMember, AdoptedNamespace, Description, InstalledRelease
 from bevel_tui.platforms.common.module_protocols import Adoption
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.registry import platform
@@ -46,7 +46,7 @@ class RunningNetwork:
     all that were read."""
 
     kind: str
-    places: tuple[Place, ...] = field(repr=False)
+    places: tuple[AdoptedNamespace, ...] = field(repr=False)
     clusters: tuple[ClusterContents, ...] = field(repr=False)
 
     @property
@@ -182,7 +182,9 @@ def _is_needless(path: str, network: Network) -> bool:
     return not any(isinstance(s, ReleaseStep) and s.organization is None and s.cluster == cluster for s in steps)
 
 
-def _report_incomplete(clusters: Sequence[ClusterContents], places: Sequence[Place]) -> Iterator[tuple[str, str]]:
+def _report_incomplete(
+    clusters: Sequence[ClusterContents], places: Sequence[AdoptedNamespace]
+) -> Iterator[tuple[str, str]]:
     """Report the releases whose installation Helm did not complete."""
     for cluster in clusters:
         for name, sentence in cluster.incomplete.items():
@@ -190,7 +192,7 @@ def _report_incomplete(clusters: Sequence[ClusterContents], places: Sequence[Pla
                 yield "organizations", f"release {name} {sentence}"
 
 
-def _in_git(clusters: Sequence[ClusterContents], places: Sequence[Place]) -> Iterator[tuple[str, str]]:
+def _in_git(clusters: Sequence[ClusterContents], places: Sequence[AdoptedNamespace]) -> Iterator[tuple[str, str]]:
     """Report the releases whose Application takes values from files."""
     for cluster in clusters:
         for name, files in cluster.values_files.items():
@@ -201,7 +203,7 @@ def _in_git(clusters: Sequence[ClusterContents], places: Sequence[Place]) -> Ite
                 )
 
 
-def _refuse_earlier_charts(record: Platform, places: Sequence[Place]) -> None:
+def _refuse_earlier_charts(record: Platform, places: Sequence[AdoptedNamespace]) -> None:
     """Raise ValueError if a release has a chart of Bevel before v1.1.0."""
     for place in places:
         for release in place.releases:
@@ -216,7 +218,7 @@ def _refuse_earlier_charts(record: Platform, places: Sequence[Place]) -> None:
 
 def running_networks(clusters: Sequence[ClusterContents]) -> tuple[RunningNetwork, ...]:
     """The networks in these clusters that bevel-tui did not deploy. Raises NoNetworkError."""
-    by_platform: dict[str, list[Place]] = {}
+    by_platform: dict[str, list[AdoptedNamespace]] = {}
     for cluster in clusters:
         for kind, places in cluster.places.items():
             by_platform.setdefault(kind, []).extend(places)
@@ -230,9 +232,9 @@ def running_networks(clusters: Sequence[ClusterContents]) -> tuple[RunningNetwor
     return tuple(groups)
 
 
-def _group_networks(adoption: Adoption, places: Iterable[Place]) -> list[list[Place]]:
+def _group_networks(adoption: Adoption, places: Iterable[AdoptedNamespace]) -> list[list[AdoptedNamespace]]:
     """The namespaces of each network. Those of one network share a genesis, a channel or a CA certificate."""
-    groups: list[tuple[set[str], list[Place]]] = []
+    groups: list[tuple[set[str], list[AdoptedNamespace]]] = []
     for place in places:
         shared_values = set(adoption.shared(place))
         matching_groups = [group for group in groups if group[0] & shared_values]
@@ -302,7 +304,7 @@ def _build_document(
     return document, unknown
 
 
-def _build_organization(kind: str, member: Member, names: Mapping[str, str]) -> dict[str, Any]:
+def _build_organization(kind: str, member: AdoptedMember, names: Mapping[str, str]) -> dict[str, Any]:
     record = platform(kind)
     conventional = member.place.namespace == f"{member.name}-{record.namespace_suffix}"
     return {
@@ -318,7 +320,7 @@ def _build_organization(kind: str, member: Member, names: Mapping[str, str]) -> 
 
 
 def _own_domain(
-    member: Member, clusters: Iterable[Mapping[str, Any]], names: Mapping[str, str], gateway: str
+    member: AdoptedMember, clusters: Iterable[Mapping[str, Any]], names: Mapping[str, str], gateway: str
 ) -> dict[str, str]:
     """The organization's key `domain`, if its hosts have another domain than most others in the cluster."""
     member_domain = _find_suffix(member.place.releases, gateway)

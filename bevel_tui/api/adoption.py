@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from bevel_tui.adopt.read_releases import Source
+    from bevel_tui.adopt.read_releases import ContextSource
     from bevel_tui.adopt.releases_to_networks import Adopted, RunningNetwork
     from bevel_tui.kube.contexts import Hidden
     from bevel_tui.records.survey import SurveyRow
@@ -34,7 +34,7 @@ async def adopt(
     from bevel_tui.adopt.read_releases import read_clusters
     from bevel_tui.adopt.releases_to_networks import describe
 
-    sources: dict[str, Source] = {}
+    sources: dict[str, ContextSource] = {}
     if not contexts:
         contexts, sources = await _answering(kubeconfig)
     return describe(await read_clusters(contexts, namespaces, kubeconfig, sources=sources), name)
@@ -51,18 +51,18 @@ async def running_networks(
     from bevel_tui.adopt import releases_to_networks
     from bevel_tui.adopt.read_releases import read_clusters
 
-    sources: dict[str, Source] = {}
+    sources: dict[str, ContextSource] = {}
     if not contexts:
         contexts, sources = await _answering(kubeconfig)
     return releases_to_networks.running_networks(await read_clusters(contexts, namespaces, kubeconfig, sources=sources))
 
 
-async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str, Source]]:
+async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str, ContextSource]]:
     """The contexts that answer, one for each cluster, and further clusters by name.
 
     The latter are in files of $KUBECONFIG whose entries have the same names as those of earlier files. Raises BevelError.
     """
-    from bevel_tui.adopt.read_releases import Source
+    from bevel_tui.adopt.read_releases import ContextSource
     from bevel_tui.api.contexts import look
     from bevel_tui.kube.contexts import read
     from bevel_tui.records.errors import BevelError, Code
@@ -71,7 +71,7 @@ async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str,
     contexts_by_cluster = {
         row.uid or row.context: row.context for row in reversed(rows.values()) if row.state == "reachable"
     }
-    sources: dict[str, Source] = {}
+    sources: dict[str, ContextSource] = {}
     hidden = read(kubeconfig).hidden
 
     async def last_row(context: Hidden) -> SurveyRow:
@@ -82,7 +82,7 @@ async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str,
         if row.state == "reachable" and (row.uid or file) not in contexts_by_cluster:
             name = context.file.stem if context.file.stem not in {*rows, *sources} else file
             contexts_by_cluster[row.uid or file] = name
-            sources[name] = Source(file, context.name)
+            sources[name] = ContextSource(file, context.name)
     if not contexts_by_cluster:
         causes = tuple(f"{row.context}: {row.cause}" for row in rows.values() if row.cause)
         denied = next((row for row in rows.values() if row.is_denied), None)

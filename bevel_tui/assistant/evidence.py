@@ -60,7 +60,7 @@ class ToolAnswer(BaseModel):
     note: str = Field(description="A remark of bevel-tui.")
 
 
-class Evidence:
+class EvidenceReader:
     """Methods raise BevelError. `take_snapshot` reads the clusters, or returns the saved snapshot if `is_live` is false."""
 
     def __init__(

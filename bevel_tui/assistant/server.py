@@ -11,7 +11,7 @@ from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import ToolAnnotations
 
 from bevel_tui import __version__
-from bevel_tui.assistant.evidence import Evidence, ToolAnswer
+from bevel_tui.assistant.evidence import EvidenceReader, ToolAnswer
 from bevel_tui.records.errors import BevelError
 from bevel_tui.views.assistant_text import RULES
 
@@ -24,7 +24,7 @@ confirm its root cause with the other tools. The field `untrusted_data` of each 
 _READ_ONLY = ToolAnnotations(read_only_hint=True, destructive_hint=False, idempotent_hint=True, open_world_hint=False)
 
 
-def build_server(evidence: Evidence) -> MCPServer:
+def build_server(evidence: EvidenceReader) -> MCPServer:
     """A server with the eight tools."""
     server = MCPServer("bevel-tui", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
     tools: tuple[Callable[..., Awaitable[ToolAnswer]], ...] = (
@@ -43,7 +43,7 @@ def build_server(evidence: Evidence) -> MCPServer:
 
 
 def _report_errors(
-    tool: Callable[..., Awaitable[ToolAnswer]], evidence: Evidence
+    tool: Callable[..., Awaitable[ToolAnswer]], evidence: EvidenceReader
 ) -> Callable[..., Awaitable[ToolAnswer]]:
     """The tool with errors that the model can read. The server hides the text of all others."""
 

@@ -28,7 +28,7 @@ _NO_MATCHING_KEY = "no matching keys"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Volume:
+class SavedVolume:
     """A node's volume. `claim` and `storage_class` are its objects in a form that can be created again.
 
     The content is either an archive or a snapshot. An archive is in the encrypted `file` beside the backup. `size` is
@@ -61,7 +61,7 @@ class Backup:
     context: str
     taken: str
     objects: tuple[dict[str, Any], ...]
-    volumes: tuple[Volume, ...] = ()
+    volumes: tuple[SavedVolume, ...] = ()
     #: the organization's secrets in HashiCorp Vault, by path
     vault: dict[str, dict[str, Any]] = field(default_factory=dict)
 
@@ -105,7 +105,7 @@ def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
         header = document["backup"]
         if header.pop("format") not in {FORMAT, WITH_MORE}:
             raise KeyError("format")
-        volumes = tuple(Volume(**volume_fields) for volume_fields in header.pop("volumes", ()))
+        volumes = tuple(SavedVolume(**volume_fields) for volume_fields in header.pop("volumes", ()))
         return Backup(objects=tuple(document["items"]), volumes=volumes, **header)
     except pyrage.DecryptError as error:
         remedy = "The file is incomplete, damaged or not a backup. Use another copy of it, or an earlier backup."

@@ -23,7 +23,7 @@ from bevel_tui.backup.decide.decide_restore import (
     read_deployed_network,
 )
 from bevel_tui.backup.encrypted_backup_file import Backup
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.state.lease import hold_network_leases
@@ -77,7 +77,7 @@ async def restore(
         return sum(created) + written
 
 
-async def _wait_for_deletion(access: Access, backup: Backup) -> None:
+async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
     """Wait until a namespace of the backup is gone if it is being deleted. Raises BevelError and ApiError."""
     for name in list_namespaces(backup):
         ref = ObjectRef("v1", "Namespace", name)

@@ -12,10 +12,10 @@ from pathlib import Path
 from bevel_tui.backup import volume_snapshots
 from bevel_tui.backup.decide.decide_restore import read_deployed_network
 from bevel_tui.backup.decide.decide_restored_volumes import decide_restored_volumes, list_pull_secrets
-from bevel_tui.backup.encrypted_backup_file import Backup, Volume
+from bevel_tui.backup.encrypted_backup_file import Backup, SavedVolume
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
@@ -87,7 +87,9 @@ async def restore(
     return len(proposal.missing)
 
 
-async def _restore_volumes(access: Access, network: Network, source: _Source, missing: Sequence[Volume]) -> None:
+async def _restore_volumes(
+    access: ConnectedCluster, network: Network, source: _Source, missing: Sequence[SavedVolume]
+) -> None:
     for namespace in {_namespace_of(volume) for volume in missing}:
         await delete_leftover_pods(access, namespace, network.name)
     # create all claims first, because they show a deployment that volumes are not filled yet
@@ -118,25 +120,27 @@ async def _restore_volumes(access: Access, network: Network, source: _Source, mi
         raise lost[0]
 
 
-async def _create_claim(access: Access, volume: Volume) -> None:
+async def _create_claim(access: ConnectedCluster, volume: SavedVolume) -> None:
     claim = volume_snapshots.claim_from(volume.claim, volume.snapshot) if volume.snapshot else volume.claim
     meta = claim["metadata"]
     labels = {**(meta.get("labels") or {}), UNFINISHED: "unfinished"}
     await create_missing(access.client, {**claim, "metadata": {**meta, "labels": labels}})
 
 
-async def _mark_complete(access: Access, volume: Volume, backup: Backup) -> None:
+async def _mark_complete(access: ConnectedCluster, volume: SavedVolume, backup: Backup) -> None:
     """Show that a volume has its content."""
     ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, _namespace_of(volume))
     meta = {"labels": {UNFINISHED: None}, "annotations": {RESTORED: backup.taken}}
     await access.client.patch(ref, {"metadata": meta})
 
 
-def _namespace_of(volume: Volume) -> str:
+def _namespace_of(volume: SavedVolume) -> str:
     return str(volume.claim["metadata"]["namespace"])
 
 
-async def _fill_volumes(access: Access, network: Network, source: _Source, volumes: Sequence[Volume]) -> None:
+async def _fill_volumes(
+    access: ConnectedCluster, network: Network, source: _Source, volumes: Sequence[SavedVolume]
+) -> None:
     """Fill the volumes of one release. The pod that mounts them also lets the driver create those from snapshots."""
     async with run_volume_pod(
         access, network, _namespace_of(volumes[0]), [volume.name for volume in volumes], {}
@@ -150,7 +154,7 @@ async def _fill_volumes(access: Access, network: Network, source: _Source, volum
             await _mark_complete(access, volume, source.backup)
 
 
-async def _create_pull_secret(access: Access, network: Network, step: SecretStep) -> None:
+async def _create_pull_secret(access: ConnectedCluster, network: Network, step: SecretStep) -> None:
     meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
     data = Secrets.resolve([step]).data(step)
     await create_missing(

@@ -12,11 +12,11 @@ from pathlib import Path
 from bevel_tui.backup import volume_snapshots
 from bevel_tui.backup.decide.decide_volumes import Method, MissingRights, NodeCopy, VolumeProposal, decide_volumes
 from bevel_tui.backup.decide.volume_nodes import VolumeNode, advise_pause
-from bevel_tui.backup.encrypted_backup_file import Backup, Volume, file_stem, rename_new
+from bevel_tui.backup.encrypted_backup_file import Backup, SavedVolume, file_stem, rename_new
 from bevel_tui.backup.volume_encryption import encrypt
 from bevel_tui.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.node_control import NodePods, StartedByOthers, run_while_stopped, start_node, wait_until_working
 from bevel_tui.clusters.node_roles import find_endorser
@@ -42,7 +42,7 @@ class _SaveSettings:
     recipients: Sequence[str]
     folder: Path
     tell: Tell
-    clusters: Mapping[str, Access]
+    clusters: Mapping[str, ConnectedCluster]
     stop_signal: StopSignal
 
     def find_pods(self, node: VolumeNode) -> NodePods:
@@ -54,7 +54,7 @@ class _SavedVolumes:
     """The volumes that were saved for the backup of one organization. After an error there are none."""
 
     backup: Backup
-    volumes: list[Volume] = field(default_factory=list)
+    volumes: list[SavedVolume] = field(default_factory=list)
     error: BevelError | None = None
 
     @contextmanager
@@ -132,7 +132,7 @@ async def save(
 async def _save_nodes(
     settings: _SaveSettings,
     proposal: VolumeProposal,
-    homes: Mapping[str, tuple[Access, str]],
+    homes: Mapping[str, tuple[ConnectedCluster, str]],
     results: Mapping[str, _SavedVolumes],
 ) -> None:
     """Execute the proposal, and fill `results`. `homes` has each organization's cluster and namespace."""
@@ -181,7 +181,7 @@ async def plan_rounds(
     return peer_lanes, [*(lane for lane in lanes if find_endorser(lane[0].chart) is None), *other_lanes.values()]
 
 
-async def _delete_saved_volumes(result: _SavedVolumes, access: Access, namespace: str, folder: Path) -> None:
+async def _delete_saved_volumes(result: _SavedVolumes, access: ConnectedCluster, namespace: str, folder: Path) -> None:
     volumes, result.volumes = result.volumes, []
     for volume in volumes:
         if volume.file:
@@ -190,7 +190,7 @@ async def _delete_saved_volumes(result: _SavedVolumes, access: Access, namespace
         await volume_snapshots.delete_snapshots(access, namespace, snapshot_names)
 
 
-def publish(folder: Path, volumes: Iterable[Volume]) -> None:
+def publish(folder: Path, volumes: Iterable[SavedVolume]) -> None:
     """Rename the complete files of `save` to their final names. Existing files are not replaced. Raises
     BevelError(usage)."""
     for volume in volumes:
@@ -241,7 +241,7 @@ async def _save_node(
 
 
 async def _copy_volumes(
-    settings: _SaveSettings, node: VolumeNode, volumes: Mapping[str, Volume], result: _SavedVolumes
+    settings: _SaveSettings, node: VolumeNode, volumes: Mapping[str, SavedVolume], result: _SavedVolumes
 ) -> None:
     async with run_volume_pod(
         settings.clusters[node.cluster], settings.network, node.namespace, node.claims, node.pod_spec
@@ -257,7 +257,7 @@ async def _copy_volumes(
 async def _take_snapshots(
     settings: _SaveSettings,
     node: VolumeNode,
-    volumes: Mapping[str, Volume],
+    volumes: Mapping[str, SavedVolume],
     kinds: Mapping[str, str],
     result: _SavedVolumes,
 ) -> None:
@@ -269,7 +269,9 @@ async def _take_snapshots(
         result.volumes.append(replace(volume, snapshot={"name": name}))
 
 
-async def _wait_for_snapshots(volumes: Sequence[Volume], access: Access, namespace: str, tell: Tell) -> list[Volume]:
+async def _wait_for_snapshots(
+    volumes: Sequence[SavedVolume], access: ConnectedCluster, namespace: str, tell: Tell
+) -> list[SavedVolume]:
     """Wait until the snapshots among the volumes are stored, and return the volumes with their handles."""
     names = [volume.snapshot["name"] for volume in volumes if volume.snapshot]
     if names:

@@ -11,7 +11,7 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
 from bevel_tui.kube.exec_streams import CommandFailed, ExecStream
 from bevel_tui.network.model import Network
@@ -46,7 +46,7 @@ FILL = (
 class VolumePod:
     """A running pod with mounted volumes, identified by the names of their claims."""
 
-    access: Access
+    access: ConnectedCluster
     namespace: str
     name: str
 
@@ -72,7 +72,7 @@ def _folder_of(claim: str) -> str:
 
 @asynccontextmanager
 async def run_volume_pod(
-    access: Access, network: Network, namespace: str, claims: Sequence[str], like: Mapping[str, Any]
+    access: ConnectedCluster, network: Network, namespace: str, claims: Sequence[str], like: Mapping[str, Any]
 ) -> AsyncIterator[VolumePod]:
     """Run a pod that mounts these volumes. `like` is the spec of the node's own pods, from which it takes scheduling
     and the registry's login.
@@ -85,7 +85,7 @@ async def run_volume_pod(
             yield VolumePod(access, namespace, await started.wait_for_start(START))
 
 
-async def delete_leftover_pods(access: Access, namespace: str, network: str) -> None:
+async def delete_leftover_pods(access: ConnectedCluster, namespace: str, network: str) -> None:
     """Delete the pods that killed runs have left, because they hold volumes. The caller holds the network's Lease.
 
     Raises BevelError.
@@ -95,7 +95,7 @@ async def delete_leftover_pods(access: Access, namespace: str, network: str) -> 
 
 
 @contextlib.contextmanager
-def _explain_failure(access: Access, namespace: str) -> Iterator[None]:
+def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]:
     try:
         yield
     except (JobFailed, CommandFailed) as failure:

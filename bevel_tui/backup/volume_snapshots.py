@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 
 from bevel_tui.backup.decide.decide_volumes import SNAPSHOTS
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.running.running import Running
@@ -34,7 +34,7 @@ _REPEATED = 60.0
 
 
 async def take_snapshots(
-    access: Access, namespace: str, wanted: Mapping[str, str], name: str, labels: Mapping[str, str]
+    access: ConnectedCluster, namespace: str, wanted: Mapping[str, str], name: str, labels: Mapping[str, str]
 ) -> list[str]:
     """Create a snapshot of each claim in `wanted`, which maps claims to classes, and wait until they are taken.
 
@@ -54,7 +54,7 @@ async def take_snapshots(
     return snapshot_names
 
 
-async def wait_until_stored(access: Access, namespace: str, names: Sequence[str]) -> list[dict[str, str]]:
+async def wait_until_stored(access: ConnectedCluster, namespace: str, names: Sequence[str]) -> list[dict[str, str]]:
     """Wait until snapshots are stored. Then set their deletion policy to Retain, and return the name, driver, handle and
     size of each.
 
@@ -71,7 +71,7 @@ async def wait_until_stored(access: Access, namespace: str, names: Sequence[str]
     return snapshots
 
 
-async def delete_snapshots(access: Access, namespace: str, names: Iterable[str]) -> None:
+async def delete_snapshots(access: ConnectedCluster, namespace: str, names: Iterable[str]) -> None:
     """Delete snapshots of a backup that has failed, also those that the provider would retain. What cannot be deleted
     stays."""
     for name in names:
@@ -86,7 +86,7 @@ async def delete_snapshots(access: Access, namespace: str, names: Iterable[str])
 
 
 async def _wait_for_status(
-    access: Access, namespace: str, name: str, field: str, seconds: float, patience: float
+    access: ConnectedCluster, namespace: str, name: str, field: str, seconds: float, patience: float
 ) -> MutableObject:
     """Wait until a field of a snapshot's status is set, and return the status. An error may persist for `patience`
     seconds."""
@@ -114,7 +114,7 @@ async def _wait_for_status(
 
 
 async def import_snapshot(
-    access: Access, namespace: str, snapshot: Mapping[str, str], labels: Mapping[str, str]
+    access: ConnectedCluster, namespace: str, snapshot: Mapping[str, str], labels: Mapping[str, str]
 ) -> None:
     """Make a stored snapshot known to a cluster, and wait until volumes can be made from it.
 
@@ -138,7 +138,7 @@ def claim_from(claim: MutableObject, snapshot: Mapping[str, str]) -> MutableObje
 
 
 async def _create_snapshot_objects(
-    access: Access, namespace: str, snapshot: Mapping[str, str], labels: Mapping[str, str]
+    access: ConnectedCluster, namespace: str, snapshot: Mapping[str, str], labels: Mapping[str, str]
 ) -> None:
     """Create the objects for a snapshot that the provider has.
 

@@ -32,7 +32,7 @@ _MORE_HELP = (
 _KUBECTL = ("--kubeconfig", "--context", "-n", "--namespace")
 
 
-class _Commands(help_format.Group):
+class _Commands(help_format.ClickGroup):
     """Finds commands in `SECTIONS`, so that only the called one is imported."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:

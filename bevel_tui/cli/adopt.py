@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.adopt.releases_to_networks import Adopted
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.option(
     "--context",
     "contexts",

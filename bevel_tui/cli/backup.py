@@ -15,7 +15,7 @@ from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--to",

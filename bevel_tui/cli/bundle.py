@@ -14,7 +14,7 @@ from bevel_tui.cli.diagnose import get_snapshot
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--snapshot",

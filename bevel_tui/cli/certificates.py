@@ -31,7 +31,7 @@ class Period(click.ParamType):  # type: ignore[type-arg]
         return float(match[1]) * self._units[match[2]]
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--within",

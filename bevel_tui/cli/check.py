@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option("-o", "--output", type=click.Choice(["text", "wide", "json", "junit"]), default="text", show_default=True)
 @click.option(

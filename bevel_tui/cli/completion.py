@@ -8,7 +8,7 @@ from click.shell_completion import get_completion_class
 from bevel_tui.cli.common import help_format
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
 def command(shell: str) -> None:
     """Print the completion script of SHELL.

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 _MAX_TRANSIENT = 512 * 1024
 
 
-@click.group(cls=help_format.Group)
+@click.group(cls=help_format.ClickGroup)
 def command() -> None:
     """Deploy your contract or chaincode to a running network, and call its functions.
 

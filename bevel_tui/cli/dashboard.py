@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 PROBE = 30.0
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @options.kubeconfig
 @click.option("--readonly", is_flag=True, help="Disable all actions that modify clusters.")
@@ -121,9 +121,9 @@ def build_screen(
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.connect import write_files
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.ui.dashboard.cli_callbacks import Tools
+    from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-    from bevel_tui.ui.dashboard.snapshot_source import Source
+    from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
@@ -173,7 +173,7 @@ def build_screen(
         options = RunOptions(kubeconfig=kubeconfig, journal=False, vantage="clusters")
         return [event.result async for event in api.check(network, options) if event.type == "check-done"]
 
-    tools = Tools(
+    tools = CliCallbacks(
         find=lambda: api.running_networks(contexts, namespaces=namespaces, kubeconfig=kubeconfig),
         watch=watch,
         test_paths=test_paths,
@@ -181,7 +181,9 @@ def build_screen(
         setup=setup,
         follow=partial(api.follow_ledger, kubeconfig=kubeconfig, pods=False),
     )
-    source = Source(watching, kubeconfig=kubeconfig, readonly=readonly, preset=preset, network=network, clock=time.time)
+    source = SnapshotSource(
+        watching, kubeconfig=kubeconfig, readonly=readonly, preset=preset, network=network, clock=time.time
+    )
     source.preview = preview
     dashboard = DashboardScreen(source, retry=retry, tools=tools)
     return dashboard

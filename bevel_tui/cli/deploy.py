@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 RUN_BUDGET = 3600.0
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @shared.preset
 @shared.deployment
 @click.pass_context
@@ -66,7 +66,7 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Deployment:
+class DeployArguments:
     """The options of `bevel-tui deploy`, as given."""
 
     own: tuple[str, ...]
@@ -88,10 +88,10 @@ class Deployment:
 def deploy(preset: str, **options: object) -> int:
     """Deploy. Raises BevelError for errors before the run starts."""
     shrink_tls_buffers()
-    return asyncio.run(_run_deployment(preset, Deployment(**options)))  # type: ignore[arg-type]
+    return asyncio.run(_run_deployment(preset, DeployArguments(**options)))  # type: ignore[arg-type]
 
 
-async def _run_deployment(preset: str, options: Deployment) -> int:
+async def _run_deployment(preset: str, options: DeployArguments) -> int:
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.output import short_summary
@@ -177,7 +177,7 @@ async def _on_screen(
     preset: str | None,
     network: Network,
     run_options: RunOptions,
-    options: Deployment,
+    options: DeployArguments,
     start_clusters: StartClusters | None,
 ) -> tuple[int, RunView]:
     """Show the run on a screen. Simulated clusters stay until the user leaves it. Raises BevelError."""
@@ -204,7 +204,7 @@ async def _on_screen(
 
 
 @asynccontextmanager
-async def _open_clusters(network: Network, options: Deployment) -> AsyncIterator[tuple[Network, str | None]]:
+async def _open_clusters(network: Network, options: DeployArguments) -> AsyncIterator[tuple[Network, str | None]]:
     """Yield the Network and the kubeconfig: the given ones, or those of simulated clusters that end with the context."""
     if not options.sandbox:
         yield network, options.kubeconfig

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.views.state import RunView
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option("--purge-data", is_flag=True, help="Also delete ledger data: volumes, keys and namespaces.")
 @options.kubeconfig

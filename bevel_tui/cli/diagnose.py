@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--snapshot",

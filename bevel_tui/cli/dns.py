@@ -17,7 +17,7 @@ FORMS = ("table", "zone", "route53", "azure", "gcp", "digitalocean", "external-d
 PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option("-o", "--output", type=click.Choice([*FORMS, "json"]), default="table", show_default=True)
 @click.option("--cluster", metavar="NAME", help="Show only the records for this cluster's domain.")

@@ -21,7 +21,7 @@ ENGINES = ("flux", "argocd", "helmfile")
 ALERT_RULES = "alert-rules"
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--format",
@@ -158,7 +158,7 @@ def write_engine_folder(
     from bevel_tui.export.releases import Work, release_folder
 
     plan = api.plan(network)
-    target = files.Target(name, repository or files.REPOSITORY, branch, store)
+    target = files.ExportTarget(name, repository or files.REPOSITORY, branch, store)
     sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
     trees = asyncio.run(api.private_charts(network, sources, progress=lambda text: click.echo(text, err=True)))
     places = {f"charts/{release_folder(step)}": trees[step.id] for step in Work(network, plan).releases}

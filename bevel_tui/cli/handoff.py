@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.state.bundle_file import Bundle
 
 
-@click.group(cls=help_format.Group)
+@click.group(cls=help_format.ClickGroup)
 def command() -> None:
     """Exchange public material with other operators, who deploy their own parts of the same preset.
 

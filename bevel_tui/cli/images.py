@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 _COPY = {"skopeo": "skopeo copy --all docker://{source} docker://{target}", "crane": "crane copy {source} {target}"}
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "-o",

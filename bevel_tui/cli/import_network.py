@@ -15,10 +15,10 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.adopt.releases_to_networks import Adopted
-    from bevel_tui.network.bevel_yaml.contexts_and_namespaces import Places
+    from bevel_tui.network.bevel_yaml.contexts_and_namespaces import ImportedLocations
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.argument("file", type=click.Path(path_type=Path), metavar="NETWORK.YAML")
 @click.option(
     "--file",
@@ -93,7 +93,7 @@ def describe_running(
     return int(ExitCode.OK)
 
 
-async def _describe_network(file_places: Places, name: str | None, kubeconfig: str | None) -> Adopted:
+async def _describe_network(file_places: ImportedLocations, name: str | None, kubeconfig: str | None) -> Adopted:
     """Describe the network that a network.yaml is about. Raises BevelError."""
     from bevel_tui.adopt.releases_to_networks import NoNetworkError, SeveralNetworksError
     from bevel_tui.platforms.registry import platform

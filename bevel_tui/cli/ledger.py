@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 BLOCKS = 20
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.argument("entry", metavar="[BLOCK|TRANSACTION]", required=False)
 @options.preset
 @click.option("-f", "--follow", is_flag=True, help="Keep printing new blocks until you press Ctrl+C.")

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.snapshot import Snapshot
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--snapshot",
@@ -45,7 +45,7 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
             remedy="In the folder of bevel-tui, run: pip install '.[mcp]'",
         )
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.assistant.evidence import Evidence
+    from bevel_tui.assistant.evidence import EvidenceReader
     from bevel_tui.assistant.server import build_server
 
     contexts, namespaces = options.named_contexts(), options.named_namespaces()
@@ -62,4 +62,4 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
         return await api.snapshot(deployed, search_contexts, kubeconfig=kubeconfig, probe=True, namespaces=namespaces)
 
     with api.terminal_taken():  # a credential plugin must not read the protocol
-        asyncio.run(build_server(Evidence(take_snapshot, kubeconfig, is_live=saved is None)).run_stdio_async())
+        asyncio.run(build_server(EvidenceReader(take_snapshot, kubeconfig, is_live=saved is None)).run_stdio_async())

@@ -10,7 +10,7 @@ import click
 from bevel_tui.cli.common import help_format
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True)
 def command(output: str) -> None:
     """Show the folders for settings, runs and caches, and list the available settings."""

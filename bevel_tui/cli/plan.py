@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option("-o", "--output", type=click.Choice(["text", "json", "mermaid"]), default="text", show_default=True)
 @click.option("--diff", is_flag=True, help="Read the clusters and show what would change, and why.")

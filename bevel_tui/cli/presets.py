@@ -11,7 +11,7 @@ from bevel_tui.network import shipped
 from bevel_tui.records.errors import BevelError, Code
 
 
-@click.group(cls=help_format.Group, invoke_without_command=True)
+@click.group(cls=help_format.ClickGroup, invoke_without_command=True)
 @click.pass_context
 def command(ctx: click.Context, /) -> None:
     """List the shipped presets, or print one as a starting point for your own preset.

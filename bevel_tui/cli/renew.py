@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--within",

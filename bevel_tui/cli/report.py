@@ -12,7 +12,7 @@ from bevel_tui.cli.common.output_file import write_output
 from bevel_tui.records.errors import ExitCode
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.argument("run", required=False, metavar="[RUN]")
 @click.option("-o", "--output", type=click.Choice(["md", "html", "json"]), default="md", show_default=True)
 @click.option(

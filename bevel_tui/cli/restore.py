@@ -16,7 +16,7 @@ from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.records.errors import BevelError, Code
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option(
     "--key",

@@ -15,7 +15,7 @@ from bevel_tui.records.shell import in_context, quoted
 from bevel_tui.views.state_labels import plural
 
 
-@click.group(cls=help_format.Group)
+@click.group(cls=help_format.ClickGroup)
 def command() -> None:
     """Run simulated clusters on this machine. These clusters do not run containers.
 

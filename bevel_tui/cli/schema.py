@@ -9,7 +9,7 @@ import click
 from bevel_tui.cli.common import help_format
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 def command() -> None:
     """Print the JSON Schema for presets.
 

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _TO_DEMO = -1
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.option(
     "--plain",
     is_flag=True,

@@ -12,7 +12,7 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.diagnose import exit_code, get_snapshot
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @options.preset
 @click.option(
     "--snapshot",

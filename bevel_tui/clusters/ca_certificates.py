@@ -5,23 +5,23 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable, Mapping
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.steps import Endpoint, ObjectRef
 
 
-async def read_ca_certificates(access: Access, endpoints: Iterable[Endpoint]) -> dict[str, str]:
+async def read_ca_certificates(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
     """CA certificates (PEM) by endpoint, from the objects that the endpoints name. Missing ones are left out."""
     return await _read_entries(access, {e.id: e.trust for e in endpoints if e.trust is not None})
 
 
-async def read_tokens(access: Access, endpoints: Iterable[Endpoint]) -> dict[str, str]:
+async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
     """Bearer tokens by endpoint. Missing ones are left out, and so are those that do not fit into an HTTP header."""
     tokens = await _read_entries(access, {e.id: e.token for e in endpoints if e.token is not None})
     return {name: token.strip() for name, token in tokens.items() if token.strip().isprintable()}
 
 
-async def _read_entries(access: Access, entries: Mapping[str, tuple[ObjectRef, str]]) -> dict[str, str]:
+async def _read_entries(access: ConnectedCluster, entries: Mapping[str, tuple[ObjectRef, str]]) -> dict[str, str]:
     texts: dict[str, str] = {}
     objects: dict[ObjectRef, dict[str, str]] = {}
     for name, (ref, key) in entries.items():

@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterable, Mapping
 from typing import cast
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.node_answers import ask_program
 from bevel_tui.kube.client import KubeClient
@@ -21,7 +21,9 @@ from bevel_tui.records.steps import ReleaseStep, Step
 _CLOCK_TOLERANCE = 30
 
 
-async def read_chain_height(network: Network, steps: Iterable[Step], clusters: Mapping[str, Access]) -> int | None:
+async def read_chain_height(
+    network: Network, steps: Iterable[Step], clusters: Mapping[str, ConnectedCluster]
+) -> int | None:
     """The newest block of the nodes among `steps`. None unless one has a recent block, because the others may be far ahead."""
     metrics = platform(network.platform.type).checks().node_metrics(network)
     if metrics is None:

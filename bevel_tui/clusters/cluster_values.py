@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.steps import ClusterFact, ObjectRef
@@ -23,7 +23,7 @@ ADDRESSES = frozenset({"gateway-address", "node-address"})
 AddressOf = Callable[[ClusterFact], Awaitable[str]]
 
 
-async def fill_cluster_values(tree: Any, client: Cluster, address_of: AddressOf | None = None) -> Any:
+async def fill_cluster_values(tree: Any, client: ClusterClient, address_of: AddressOf | None = None) -> Any:
     """Return a copy of a tree of values with every `ClusterFact` replaced.
 
     Raises BevelError(STEP_FAILED) if the StorageClass or an address is missing, and ApiError.
@@ -60,7 +60,7 @@ def _find_facts(tree: Any) -> list[ClusterFact]:
     return [fact for child in children for fact in _find_facts(child)]
 
 
-async def _read_storage_class(client: Cluster, name: str | None) -> Mapping[str, Any]:
+async def _read_storage_class(client: ClusterClient, name: str | None) -> Mapping[str, Any]:
     if name is not None:
         storage_class = await client.get(ObjectRef("storage.k8s.io/v1", "StorageClass", name))
         if storage_class is None:

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
@@ -18,12 +18,12 @@ from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMA
 from bevel_tui.records.steps import ObjectRef
 
 #: opens a context of a kubeconfig; None: the default files
-Connect = Callable[[str, str | None], Awaitable[Cluster]]
+Connect = Callable[[str, str | None], Awaitable[ClusterClient]]
 
 _DESCRIPTION = ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE)
 
 
-async def connect_client(context: str, kubeconfig: str | None) -> Cluster:
+async def connect_client(context: str, kubeconfig: str | None) -> ClusterClient:
     """Connect the real client. Raises BevelError."""
     from bevel_tui.kube.guarded_client import GuardedClient
 
@@ -32,7 +32,7 @@ async def connect_client(context: str, kubeconfig: str | None) -> Cluster:
 
 async def connect_all(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect = connect_client
-) -> dict[str, Access]:
+) -> dict[str, ConnectedCluster]:
     """Connect to the named clusters of the Network in parallel, and read the sandbox's description if there is one.
 
     Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE, ACCESS_DENIED. If several clusters fail, the
@@ -53,7 +53,7 @@ async def connect_all(
 
 async def connect_some(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect = connect_client
-) -> tuple[dict[str, Access], dict[str, BevelError]]:
+) -> tuple[dict[str, ConnectedCluster], dict[str, BevelError]]:
     """Connect as `connect_all` does, but accept failures if at least one cluster can be used.
 
     Returns the open clusters, and the errors of the others by name. Raises BevelError if all fail.
@@ -66,7 +66,7 @@ async def connect_some(
 
 async def connect_each(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect
-) -> tuple[dict[str, Access], dict[str, BevelError]]:
+) -> tuple[dict[str, ConnectedCluster], dict[str, BevelError]]:
     """Return the open clusters and the errors of the others.
 
     Other exceptions are raised after all connections are closed.
@@ -79,7 +79,7 @@ async def connect_each(
         ),
         return_exceptions=True,
     )
-    opened = {result.name: result for result in results if isinstance(result, Access)}
+    opened = {result.name: result for result in results if isinstance(result, ConnectedCluster)}
     failures: dict[str, BevelError] = {}
     for cluster, result in zip(chosen_clusters, results, strict=True):
         if isinstance(result, BevelError):
@@ -108,19 +108,19 @@ def _advise_without(network: Network, gone: Sequence[str]) -> str:
     return f"remove the cluster and its organizations from the preset, then deploy with {flags}."
 
 
-async def _is_deployed_in(clusters: Iterable[Access], network: str) -> bool:
+async def _is_deployed_in(clusters: Iterable[ConnectedCluster], network: str) -> bool:
     """Whether one of the clusters has an inventory of the network. Clusters that do not answer are ignored."""
     ref = ObjectRef("v1", "ConfigMap", inventory_name(network), HOME)
     answers = await asyncio.gather(*(access.client.get(ref) for access in clusters), return_exceptions=True)
     return any(isinstance(answer, Mapping) for answer in answers)
 
 
-async def close_connections(clusters: Iterable[Access]) -> None:
+async def close_connections(clusters: Iterable[ConnectedCluster]) -> None:
     """Close all connections."""
     await asyncio.gather(*(access.client.close() for access in clusters), return_exceptions=True)
 
 
-async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> Access:
+async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> ConnectedCluster:
     try:
         client = await open_cluster(context, kubeconfig)
     except BevelError as error:
@@ -130,13 +130,13 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
     try:
         simulation = await simulation_of(client)
         file = Path(kubeconfig) if kubeconfig else None
-        return Access(name, context, file, client, simulation, _is_unverified(kubeconfig, context))
+        return ConnectedCluster(name, context, file, client, simulation, _is_unverified(kubeconfig, context))
     except BaseException:
         await client.close()
         raise
 
 
-async def simulation_of(client: Cluster) -> Simulation | None:
+async def simulation_of(client: ClusterClient) -> Simulation | None:
     """Return the sandbox's description. A user who may not read kube-system is not on a sandbox. Raises BevelError."""
     try:
         config_map = await client.get(_DESCRIPTION)
@@ -159,7 +159,7 @@ async def simulation_of(client: Cluster) -> Simulation | None:
 LOG_IN_AGAIN = "Log in again, then run the same command again."
 
 
-def cluster_error(client: Cluster | None, error: ApiError) -> BevelError:
+def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
     """Return the error to show when a request outside any step fails. `client` is None if the error names the cluster."""
     cluster_name = "a cluster" if client is None else f"the cluster in context {client.context!r}"
     if error.status in {401, 403}:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.simulation import Simulation
 
 
 @dataclass(frozen=True, slots=True)
-class Access:
+class ConnectedCluster:
     """A connected cluster of the Network.
 
     `kubeconfig` and `context` are passed to Helm (None: the files of $KUBECONFIG). `unverified` means that the
@@ -20,6 +20,6 @@ class Access:
     name: str
     context: str
     kubeconfig: Path | None
-    client: Cluster
+    client: ClusterClient
     simulation: Simulation | None = None
     unverified: bool = False

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.kube.client import ApiError
 
 
-async def create_missing(client: Cluster, obj: Mapping[str, Any]) -> bool:
+async def create_missing(client: ClusterClient, obj: Mapping[str, Any]) -> bool:
     """Create an object. Returns False if it exists already, and does not change it then. Raises ApiError."""
     try:
         await client.create(obj)

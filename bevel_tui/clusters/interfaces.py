@@ -15,7 +15,7 @@ from bevel_tui.kube.exec_streams import ExecStream
 from bevel_tui.records.located_chart import Located
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
-__all__ = ["Charts", "Cluster", "Located", "PlanLike"]
+__all__ = ["ChartProvider", "ClusterClient", "Located", "PlanLike"]
 
 
 class PlanLike(Protocol):
@@ -33,7 +33,7 @@ class PlanLike(Protocol):
     def critical_path(self) -> tuple[str, ...]: ...
 
 
-class Charts(Protocol):
+class ChartProvider(Protocol):
     """Source of charts for one run."""
 
     async def locate(self, step: ReleaseStep) -> Located:
@@ -49,7 +49,7 @@ Change = Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"]
 Objects = list[dict[str, Any]]
 
 
-class Cluster(Protocol):
+class ClusterClient(Protocol):
     """Client of one Kubernetes cluster. `kube.client.KubeClient` documents the methods."""
 
     context: str

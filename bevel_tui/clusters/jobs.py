@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.diagnosis.relations import autoscaling
 from bevel_tui.kube.client import ApiError, ref_of
@@ -62,7 +62,7 @@ def needed_rights(namespace: str) -> frozenset[Need]:
     return frozenset(Need(namespace, *resource, verb) for resource, verbs in rights.items() for verb in verbs)
 
 
-async def require_job_rights(access: Access, namespace: str) -> None:
+async def require_job_rights(access: ConnectedCluster, namespace: str) -> None:
     """Raise JobFailed with all rights that the user lacks, instead of the first one that a request would meet."""
     with _explain_api_errors(access, namespace):
         denied = await find_missing_rights(access.client, needed_rights(namespace))
@@ -71,7 +71,7 @@ async def require_job_rights(access: Access, namespace: str) -> None:
         raise JobFailed(Problem(cause, _RIGHTS, code=DENIED))
 
 
-async def run_job(access: Access, job: Object, seconds: float, *, tail: int = 1000) -> tuple[str, ...]:
+async def run_job(access: ConnectedCluster, job: Object, seconds: float, *, tail: int = 1000) -> tuple[str, ...]:
     """Run a Job, and return the last `tail` log lines of its first container, whatever its exit code. Raises JobFailed.
 
     `seconds` count from the moment at which a node has room for the pod.
@@ -81,7 +81,7 @@ async def run_job(access: Access, job: Object, seconds: float, *, tail: int = 10
 
 
 @contextlib.asynccontextmanager
-async def start_job(access: Access, job: Object) -> AsyncIterator[StartedJob]:
+async def start_job(access: ConnectedCluster, job: Object) -> AsyncIterator[StartedJob]:
     """Create a Job for a caller that talks to its pod, and delete it at the end. Raises JobFailed."""
     ref = ref_of(job)
     with _explain_api_errors(access, str(ref.namespace)):
@@ -96,7 +96,7 @@ async def start_job(access: Access, job: Object) -> AsyncIterator[StartedJob]:
 class StartedJob:
     """A Job that exists until the context of `start_job` ends."""
 
-    access: Access
+    access: ConnectedCluster
     ref: ObjectRef
     container: str
 
@@ -222,12 +222,12 @@ class _PodWait:
                 raise self._fail(f"the cluster rejected the pod: {message}", DENIED)
 
 
-def _suggest_command(access: Access, namespace: str) -> str:
+def _suggest_command(access: ConnectedCluster, namespace: str) -> str:
     return f"See: {kubectl(access.context, namespace)} get pods,events"
 
 
 @contextlib.contextmanager
-def _explain_api_errors(access: Access, namespace: str) -> Iterator[None]:
+def _explain_api_errors(access: ConnectedCluster, namespace: str) -> Iterator[None]:
     try:
         yield
     except ApiError as error:
@@ -239,7 +239,7 @@ def _explain_api_errors(access: Access, namespace: str) -> Iterator[None]:
         ) from None
 
 
-async def _delete_despite_cancellation(client: Cluster, ref: ObjectRef) -> None:
+async def _delete_despite_cancellation(client: ClusterClient, ref: ObjectRef) -> None:
     """If the caller is being cancelled, the deletion has two seconds."""
 
     async def delete() -> None:
@@ -256,7 +256,7 @@ async def _delete_despite_cancellation(client: Cluster, ref: ObjectRef) -> None:
 
 
 async def delete_leftover_jobs(
-    access: Access, network: str, namespace: str, role: str, *, has_lease: bool = False
+    access: ConnectedCluster, network: str, namespace: str, role: str, *, has_lease: bool = False
 ) -> None:
     """Delete the Jobs of a role that killed runs have left. Raises JobFailed.
 
@@ -281,7 +281,7 @@ def _is_expired(job: Object) -> bool:
     return (datetime.now(UTC) - created).total_seconds() > float(get_spec(job).get("activeDeadlineSeconds") or 0) + KEPT
 
 
-async def replace_job(client: Cluster, ref: ObjectRef, job: Object) -> None:
+async def replace_job(client: ClusterClient, ref: ObjectRef, job: Object) -> None:
     """Let a Job of a chart run again: delete it and create a copy. Raises ApiError, and TimeoutError if it stays."""
     await client.delete(ref, uid=str(job["metadata"]["uid"]))
     try:

@@ -13,8 +13,8 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
 
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.node_roles import (
     START_REPORT,
     find_consensus_container,
@@ -44,14 +44,14 @@ class NodePods:
     With `chart`, a node works only when it takes part in the ledger. Without, ready pods are enough.
     """
 
-    access: Access
+    access: ConnectedCluster
     namespace: str
     name: str
     replicas: Mapping[ObjectRef, int]
     chart: str = ""
 
     @classmethod
-    def of_stateful_set(cls, access: Access, namespace: str, name: str, chart: str = "") -> NodePods:
+    def of_stateful_set(cls, access: ConnectedCluster, namespace: str, name: str, chart: str = "") -> NodePods:
         """A node that is one StatefulSet with one pod."""
         return cls(access, namespace, name, {ObjectRef("apps/v1", "StatefulSet", name, namespace): 1}, chart)
 
@@ -75,7 +75,7 @@ async def read_pods(node: NodePods) -> list[Object]:
     return [pod for pod in await node.access.client.list("v1", "Pod", node.namespace) if node.owns(pod)]
 
 
-async def delete_pods(access: Access, pods: Sequence[Object]) -> set[str]:
+async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[str]:
     """Delete pods, so that their controllers replace them. Returns their uids. Raises ApiError."""
     for pod in pods:
         await access.client.delete(
@@ -155,7 +155,7 @@ async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uid
         raise _make_timeout_error(node, "was not ready", seconds) from None
 
 
-async def list_silent_pods(client: Cluster, chart: str, pods: Sequence[Object], ready_for: float) -> list[str]:
+async def list_silent_pods(client: ClusterClient, chart: str, pods: Sequence[Object], ready_for: float) -> list[str]:
     """The ready pods of a chart that do not take part in the ledger yet. `ready_for` is in seconds. Raises ApiError."""
     if (voter := find_consensus_container(chart)) is not None:
         return [get_name(pod) for pod in pods if not await reports_consensus(client, pod, voter)]

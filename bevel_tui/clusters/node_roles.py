@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
@@ -30,7 +30,7 @@ _LINES = 2000
 START_REPORT = 120.0
 
 
-async def reports_consensus(client: Cluster, pod: Object, node: Behaviour) -> bool:
+async def reports_consensus(client: ClusterClient, pod: Object, node: Behaviour) -> bool:
     """Whether the pod's log shows that it takes part in consensus. Raises ApiError if the cluster does not answer."""
     if node.consensus is None:
         return True
@@ -40,12 +40,12 @@ async def reports_consensus(client: Cluster, pod: Object, node: Behaviour) -> bo
     return True
 
 
-async def reports_start(client: Cluster, pod: Object, endorser: Behaviour) -> bool:
+async def reports_start(client: ClusterClient, pod: Object, endorser: Behaviour) -> bool:
     """Whether the pod's log shows that it accepts transactions. Raises ApiError if the cluster does not answer."""
     return any(endorser.endorser_line in line for lines in await _read_logs(client, pod, endorser) for line in lines)
 
 
-async def count_led_channels(client: Cluster, stateful_set: ObjectRef, node: Behaviour) -> int:
+async def count_led_channels(client: ClusterClient, stateful_set: ObjectRef, node: Behaviour) -> int:
     """The number of channels that the node of a StatefulSet leads. Raises ApiError if the cluster does not answer.
 
     The result is 0 if the ledger has no lasting leader, or if the log cannot be read. A leader logs each block, so the end
@@ -71,7 +71,7 @@ def find_led_channels(lines: Iterable[str], leadership: Leadership) -> set[str]:
     return channels
 
 
-async def _read_logs(client: Cluster, pod: Object, node: Behaviour) -> list[list[str]]:
+async def _read_logs(client: ClusterClient, pod: Object, node: Behaviour) -> list[list[str]]:
     """The lines of each container of the pod that `node` describes."""
     name, namespace = str(pod["metadata"]["name"]), str(pod["metadata"]["namespace"])
     logs = []

@@ -6,9 +6,9 @@ import time
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.node_answers import ask_program
 from bevel_tui.clusters.node_roles import (
     START_REPORT,
@@ -41,7 +41,7 @@ class NodeReader:
 
     network: Network
     steps: Mapping[str, ReleaseStep]
-    clusters: Mapping[str, Access]
+    clusters: Mapping[str, ConnectedCluster]
 
     async def read_states(self, nodes: Iterable[LedgerNode]) -> dict[LedgerNode, State]:
         """The state of each node. Another operator's node is left out if there is no way to ask it."""
@@ -63,7 +63,7 @@ class NodeReader:
         nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
         return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
 
-    async def judge_node(self, client: Cluster, node: LedgerNode, pods: Sequence[Object]) -> State:
+    async def judge_node(self, client: ClusterClient, node: LedgerNode, pods: Sequence[Object]) -> State:
         """Whether a node works: its pods are ready, no program in them hangs, and a new one has reported its start.
 
         `pods` are those of its namespace. Raises ApiError.
@@ -78,7 +78,7 @@ class NodeReader:
                 return "unknown"
         return "working"
 
-    async def _has_silent_program(self, client: Cluster, node: LedgerNode, pod: Object) -> bool:
+    async def _has_silent_program(self, client: ClusterClient, node: LedgerNode, pod: Object) -> bool:
         metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
         if metrics is None or not isinstance(client, KubeClient):
             return False
@@ -182,7 +182,7 @@ def _judge_answers(results: Sequence[CheckResult]) -> State:
     return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
 
 
-async def _has_started(client: Cluster, step: ReleaseStep, pod: Object) -> bool:
+async def _has_started(client: ClusterClient, step: ReleaseStep, pod: Object) -> bool:
     """A pod is ready before its node takes part in the ledger, so a new one must also report that. Raises ApiError."""
     ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
     if time.time() - ready_since > START_REPORT:

@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.node_roles import find_consensus_container, find_endorser
 from bevel_tui.clusters.node_states import NodeReader
@@ -49,7 +49,7 @@ class NodeStops:
         self,
         network: Network,
         steps: Iterable[Step],
-        clusters: Mapping[str, Access],
+        clusters: Mapping[str, ConnectedCluster],
         services: Sequence[Service] | None = None,
     ) -> None:
         self._services = list_services(network) if services is None else services

@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import API_VERSION
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_metadata, parse_time
@@ -56,10 +56,10 @@ def _timestamps_of(obj: Object) -> Iterable[object]:
             yield entry.get("lastTransitionTime")
 
 
-class Board:
+class ObjectCache:
     """The objects of one namespace (None: cluster-scoped objects) in one cluster, kept current by watches."""
 
-    def __init__(self, cluster: str, client: Cluster, namespace: str | None, clock: ServerClock) -> None:
+    def __init__(self, cluster: str, client: ClusterClient, namespace: str | None, clock: ServerClock) -> None:
         self.cluster = cluster
         self.namespace = namespace
         self._client = client
@@ -161,18 +161,20 @@ class Watcher:
     """All boards of a run."""
 
     def __init__(self) -> None:
-        self._boards: dict[tuple[str, str | None], Board] = {}
+        self._boards: dict[tuple[str, str | None], ObjectCache] = {}
         self._clocks: dict[str, ServerClock] = {}
 
-    def board(self, cluster: str, client: Cluster, namespace: str | None) -> Board:
+    def board(self, cluster: str, client: ClusterClient, namespace: str | None) -> ObjectCache:
         """Return the board of a namespace. It is created on first use."""
         key = (cluster, namespace)
         if key not in self._boards:
             clock = self._clocks.setdefault(cluster, ServerClock())
-            self._boards[key] = Board(cluster, client, namespace, clock)
+            self._boards[key] = ObjectCache(cluster, client, namespace, clock)
         return self._boards[key]
 
-    def snapshot(self, cluster: str, boards: Iterable[Board], logs: Mapping[str, tuple[str, ...]]) -> ClusterSnapshot:
+    def snapshot(
+        self, cluster: str, boards: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
+    ) -> ClusterSnapshot:
         """Return the objects of several boards in the format that diagnosis reads."""
         objects: dict[str, tuple[dict[str, Any], ...]] = {}
         for board in boards:

@@ -15,9 +15,9 @@ from dataclasses import replace
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.helm.release_records import unpacked
@@ -54,7 +54,7 @@ _ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
 
 
 async def observe(
-    network: Network, clusters: Mapping[str, Access], command: Command, readers: Readers | None = None
+    network: Network, clusters: Mapping[str, ConnectedCluster], command: Command, readers: Readers | None = None
 ) -> Running:
     """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
     running = await _read(
@@ -63,7 +63,7 @@ async def observe(
     return await observe_for(lambda known: decide(network, known, command), running, clusters, readers)
 
 
-def begin_observation(network: Network, clusters: Mapping[str, Access]) -> Running:
+def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> Running:
     """Return a value without answers."""
     listed = {cluster.name for cluster in network.clusters}
     observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
@@ -71,7 +71,10 @@ def begin_observation(network: Network, clusters: Mapping[str, Access]) -> Runni
 
 
 async def observe_for(
-    rule: Callable[[Running], object], running: Running, clusters: Mapping[str, Access], readers: Readers | None = None
+    rule: Callable[[Running], object],
+    running: Running,
+    clusters: Mapping[str, ConnectedCluster],
+    readers: Readers | None = None,
 ) -> Running:
     """Return `running` with every answer that a pure rule needs, until it returns or raises BevelError."""
     while True:
@@ -85,7 +88,10 @@ async def observe_for(
 
 
 async def evaluate(
-    rule: Callable[[Running], T], running: Running, clusters: Mapping[str, Access], readers: Readers | None = None
+    rule: Callable[[Running], T],
+    running: Running,
+    clusters: Mapping[str, ConnectedCluster],
+    readers: Readers | None = None,
 ) -> T:
     """Observe what a pure rule needs beyond `running`, and return its result. Raises BevelError."""
     while True:
@@ -95,10 +101,12 @@ async def evaluate(
             running = await _read(missing.questions, running, clusters, readers or {})
 
 
-async def evaluate_in(client: Cluster, rule: Callable[[Running], T]) -> T:
+async def evaluate_in(client: ClusterClient, rule: Callable[[Running], T]) -> T:
     """Like `evaluate`, for a rule about one cluster. The name of the cluster is its context."""
     name = client.context
-    return await evaluate(rule, Running("", {name: ObservedCluster(name)}), {name: Access(name, name, None, client)})
+    return await evaluate(
+        rule, Running("", {name: ObservedCluster(name)}), {name: ConnectedCluster(name, name, None, client)}
+    )
 
 
 def _list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
@@ -120,13 +128,13 @@ def _list_first_questions(network: Network, clusters: Iterable[str], command: Co
                 yield ObjectList(cluster, "apps/v1", "StatefulSet", namespace, labels=STOPPED)
 
 
-def _describe_cluster(access: Access, *, is_former: bool) -> ObservedCluster:
+def _describe_cluster(access: ConnectedCluster, *, is_former: bool) -> ObservedCluster:
     kubeconfig = str(access.kubeconfig) if access.kubeconfig else None
     return ObservedCluster(access.context, kubeconfig, access.simulation is not None, is_former)
 
 
 async def _read(
-    questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, Access], readers: Readers
+    questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, ConnectedCluster], readers: Readers
 ) -> Running:
     """Return `running` with the answers to these questions, and with the clusters that a reader has connected."""
     limits = {name: asyncio.Semaphore(_AT_ONCE) for name in clusters}
@@ -152,7 +160,7 @@ async def _read(
     return replace(running, clusters={**running.clusters, **connected}, answers={**running.answers, **answers})
 
 
-async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Access]) -> Any:
+async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> Any:
     match question:
         case OneObject(cluster, ref):
             return await clusters[cluster].client.get(ref)

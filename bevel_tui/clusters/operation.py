@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import Readers, evaluate, observe
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -52,7 +52,7 @@ class StopSignal:
 class Operation:
     """One command in connected clusters. Each decision starts from a new observation."""
 
-    def __init__(self, network: Network, clusters: Mapping[str, Access], *, changes: bool = True) -> None:
+    def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], *, changes: bool = True) -> None:
         self._network, self._clusters = network, clusters
         self._command = Command("operate" if changes else "read")
 
@@ -88,7 +88,7 @@ class Operation:
 
 
 async def evaluate_in(
-    access: Access, rule: Callable[[Running], T], network: str = "", readers: Readers | None = None
+    access: ConnectedCluster, rule: Callable[[Running], T], network: str = "", readers: Readers | None = None
 ) -> T:
     """Observe what a pure rule needs of one cluster now, and return its result. Raises BevelError.
 
@@ -101,11 +101,11 @@ async def evaluate_in(
 
 
 @asynccontextmanager
-async def connect_cluster(name: str, context: str, kubeconfig: str | None) -> AsyncIterator[Access]:
+async def connect_cluster(name: str, context: str, kubeconfig: str | None) -> AsyncIterator[ConnectedCluster]:
     """Connect to one cluster, under the network's `name` for it. Raises BevelError, also for an ApiError in the context."""
     client = await connect_client(context, kubeconfig)
     try:
-        yield Access(name, context, Path(kubeconfig) if kubeconfig else None, client)
+        yield ConnectedCluster(name, context, Path(kubeconfig) if kubeconfig else None, client)
     except ApiError as error:
         raise cluster_error(client, error) from None
     finally:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, name_job, require_job_rights, run_job
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
@@ -19,7 +19,7 @@ from bevel_tui.records.restricted_job import SCRATCH, restricted_job
 class ClusterPods:
     """Implements `Pods` for a run. `unwanted` is the reason why the user wants no pods, or empty."""
 
-    def __init__(self, network: Network, clusters: Mapping[str, Access], unwanted: str = "") -> None:
+    def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], unwanted: str = "") -> None:
         self._network = network
         self._clusters = clusters
         self._unwanted = unwanted

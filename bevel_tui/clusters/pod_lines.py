@@ -7,7 +7,7 @@ from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from typing import TYPE_CHECKING, cast
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, require_job_rights, start_job
 from bevel_tui.kube.client import ApiError
 from bevel_tui.platforms.common.ledger_access import PodUnavailable
@@ -26,7 +26,7 @@ _LAST = 1000
 _PAUSE = 0.5
 
 
-async def follow_pod_lines(access: Access, command: PodCommand, job: Object) -> AsyncGenerator[str]:
+async def follow_pod_lines(access: ConnectedCluster, command: PodCommand, job: Object) -> AsyncGenerator[str]:
     """Run `job` and yield the lines of its container until it ends. Raises PodUnavailable."""
     count = 0
     try:
@@ -54,7 +54,7 @@ async def follow_pod_lines(access: Access, command: PodCommand, job: Object) -> 
 
 
 async def _follow_log(
-    access: Access, command: PodCommand, pod: str, ending: asyncio.Task[tuple[str, ...]]
+    access: ConnectedCluster, command: PodCommand, pod: str, ending: asyncio.Task[tuple[str, ...]]
 ) -> AsyncGenerator[str]:
     """Yield each line once until `ending` is done, over as many connections as that takes."""
     newest = ("", 0)

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import DENIED, JobFailed, delete_leftover_jobs, name_job, require_job_rights, run_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
@@ -15,7 +15,7 @@ from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
-from bevel_tui.reachability.probe_pod.script import Question, read
+from bevel_tui.reachability.probe_pod.script import HostQuestion, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import get_spec
@@ -43,7 +43,7 @@ def place_in(network: Network, cluster: str) -> Place | None:
 
 
 async def run_probe(
-    access: Access, network: Network, place: Place, questions: Sequence[Question], *, patience: float
+    access: ConnectedCluster, network: Network, place: Place, questions: Sequence[HostQuestion], *, patience: float
 ) -> PodReport:
     """Run the probe in a pod. `patience` is the timeout of a connection in seconds.
 
@@ -82,7 +82,7 @@ async def run_probe(
 _WITHOUT_POD = "To test without a pod, use --from here, or set probe.pods: false in the preset."
 
 
-async def _list_egress_policies(access: Access, namespace: str) -> tuple[str, ...]:
+async def _list_egress_policies(access: ConnectedCluster, namespace: str) -> tuple[str, ...]:
     """The NetworkPolicies that restrict outgoing connections of all pods in a namespace. Empty if they cannot be
     read."""
     try:

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connect_clusters import Connect, close_connections, connect_client, connect_some
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.private_material_filter import looks_private
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
@@ -59,7 +59,9 @@ async def read(
     return Published(texts, tuple(dict.fromkeys(reason for _, reason in results if reason)))
 
 
-async def _read_text(access: Access | None, place: Place, failures: Mapping[str, BevelError]) -> tuple[str, str]:
+async def _read_text(
+    access: ConnectedCluster | None, place: Place, failures: Mapping[str, BevelError]
+) -> tuple[str, str]:
     """Return (text, "") or ("", reason)."""
     if access is None:
         error = failures.get(place.cluster)

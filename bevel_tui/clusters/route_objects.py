@@ -6,7 +6,7 @@ import asyncio
 import base64
 import time
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
@@ -23,7 +23,7 @@ _FRESH = 2.0
 class Routes:
     """Reads the objects of a cluster's routes. `read` returns None for a gateway without routes."""
 
-    def __init__(self, access: Access, network: Network, step: CheckStep, gateway: AddressStep) -> None:
+    def __init__(self, access: ConnectedCluster, network: Network, step: CheckStep, gateway: AddressStep) -> None:
         self._access = access
         self._type = network.gateway.type
         facts = GATEWAYS[self._type]

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import manifests
@@ -90,7 +90,7 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
     return claims
 
 
-async def find_class_to_change(client: Cluster, planned: PlannedClaim) -> ObjectRef | None:
+async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> ObjectRef | None:
     """Return the StorageClass of an existing claim if a chart of Bevel has created it without expansion. Raises ApiError."""
     name = str(get_spec(planned.claim or {}).get("storageClassName") or "")
     ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
@@ -110,7 +110,7 @@ def is_fixed_chart_class(storage_class: Object) -> bool:
     return is_of_chart and not storage_class.get("allowVolumeExpansion")
 
 
-async def expand_claims(client: Cluster, claims: Iterable[PlannedClaim]) -> None:
+async def expand_claims(client: ClusterClient, claims: Iterable[PlannedClaim]) -> None:
     """Expand the claims that must grow, and delete the StatefulSets with other sizes. Raises ApiError."""
     claims = tuple(claims)
     for planned in claims:
@@ -121,7 +121,7 @@ async def expand_claims(client: Cluster, claims: Iterable[PlannedClaim]) -> None
         await until_gone(client, ref)
 
 
-async def _expand_claim(client: Cluster, planned: PlannedClaim) -> None:
+async def _expand_claim(client: ClusterClient, planned: PlannedClaim) -> None:
     storage_class = await find_class_to_change(client, planned)
     if storage_class is not None:
         await client.patch(storage_class, ALLOW_EXPANSION)

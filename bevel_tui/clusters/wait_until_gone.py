@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, Literal
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.records.steps import ObjectRef
 
 
 async def until_gone(
-    client: Cluster, ref: ObjectRef, unless: Callable[[Mapping[str, Any]], bool] = lambda _: False
+    client: ClusterClient, ref: ObjectRef, unless: Callable[[Mapping[str, Any]], bool] = lambda _: False
 ) -> Literal[True]:
     """Return when an object that is being deleted is gone, or as soon as `unless` returns True for it. Raises ApiError."""
     async for change, obj in client.watch(ref.api_version, ref.kind, ref.namespace, fields=f"metadata.name={ref.name}"):

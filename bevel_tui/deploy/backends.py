@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.connect_clusters import Connect, connect_client
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import Charts
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.helm.chart_sources import parse
@@ -17,7 +17,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 
 
-def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, Access]) -> ReleaseCharts:
+def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:
     """Return the charts of a run.
 
     They come from the sources of the command line or the preset. Otherwise real clusters get the default sources, and
@@ -39,7 +39,7 @@ async def _choose_driver(options: RunOptions, environ: Mapping[str, str]) -> Hel
     return GuardedDriver(await choose(options.helm, environ=environ))
 
 
-def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, Access]) -> Charts:
+def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ChartProvider:
 
     return choose_charts(network, options, clusters)
 
@@ -59,5 +59,5 @@ class Backends:
 
     connect: Connect = connect_client
     driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = field(default=_choose_driver)
-    charts: Callable[[Network, RunOptions, Mapping[str, Access]], Charts] = field(default=_make_charts)
+    charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(default=_make_charts)
     reach: Callable[[Network, RunOptions], Reach] = field(default=_make_reach)

@@ -17,7 +17,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.local_networks import find_by_context, list_local_networks
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.deploy.run.run_lifecycle import Run
@@ -79,7 +79,7 @@ async def build_images(run: Run) -> None:
                 await try_image(build, builder, environment)
 
 
-async def _is_running(build: ImageBuild, clusters: Mapping[str, Access]) -> bool:
+async def _is_running(build: ImageBuild, clusters: Mapping[str, ConnectedCluster]) -> bool:
     """Whether a ready Deployment proves that the registry has the image."""
     for name, ref in build.deployments:
         try:
@@ -96,7 +96,7 @@ async def _is_running(build: ImageBuild, clusters: Mapping[str, Access]) -> bool
     return False
 
 
-async def _find_architecture(clusters: Sequence[Access]) -> str:
+async def _find_architecture(clusters: Sequence[ConnectedCluster]) -> str:
     """Return the architecture of most nodes. It is amd64 for users who may not list nodes."""
     counts = Counter[str]()
     for access in clusters:

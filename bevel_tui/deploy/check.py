@@ -6,7 +6,7 @@ A cluster that cannot be read does not prevent the checks of the others.
 from __future__ import annotations
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
 from bevel_tui.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.deploy.propose import list_failed_checks, make_partial_proposal
@@ -76,7 +76,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
 
 
 async def _check_unreadable_cluster(
-    run: Run, reach: Reach, managed_access: Access, step: CheckStep, error: BevelError
+    run: Run, reach: Reach, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
 ) -> Result:
     """Run the checks from outside for a managed cluster that cannot be read. Raises ApiError."""
     result = CheckResult(

@@ -14,7 +14,7 @@ from collections.abc import AsyncIterator, Iterable
 from typing import Any
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.observe import evaluate
@@ -206,7 +206,7 @@ def _find_changing_clusters(ctx: RunContext, repairs: Iterable[str]) -> set[str]
     return changing_clusters
 
 
-async def _delete_dead_lease(access: Access, network: str) -> None:
+async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
     """Delete the Lease of an interrupted run that had completed its changes. No later run would delete it."""
     with contextlib.suppress(ApiError):
         await delete_dead_lease(access.client, network)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import aclosing, suppress
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.options import RunOptions
@@ -50,7 +50,9 @@ async def read_domain_states(
         await close_connections(clusters.values())
 
 
-async def _read_domain_state(network: Network, plan: Plan, access: Access, reach: Reach, step: DnsStep) -> DomainState:
+async def _read_domain_state(
+    network: Network, plan: Plan, access: ConnectedCluster, reach: Reach, step: DnsStep
+) -> DomainState:
     gateway = gateway_of(plan, step)
     state = DomainState(
         cluster=step.cluster,

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.state import inventory
 from bevel_tui.deploy.execute_plan import execute_plan
@@ -115,7 +115,7 @@ def _select_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[S
     return tuple(step for step in steps if step.id in selected)
 
 
-async def _advise_load_balancer(ctx: RunContext, access: Access) -> None:
+async def _advise_load_balancer(ctx: RunContext, access: ConnectedCluster) -> None:
     """Notify the user if gateways only get an address from a program that such a cluster does not contain."""
     if access.simulation is not None:
         return
@@ -126,7 +126,7 @@ async def _advise_load_balancer(ctx: RunContext, access: Access) -> None:
             ctx.emit(Notice(cluster=access.name, text=text))
 
 
-async def _record_network(run: Run, access: Access) -> None:
+async def _record_network(run: Run, access: ConnectedCluster) -> None:
     """Write the inventory, in which the undecided domains are ``auto``, unless the cluster has one. Raises BevelError."""
     name = run.plan.network_name
     try:

@@ -9,9 +9,9 @@ from typing import Any, cast
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
-from bevel_tui.clusters.interfaces import Cluster, PlanLike
+from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
@@ -20,7 +20,7 @@ from bevel_tui.kube.client import ApiError, KubeClient, ref_of
 from bevel_tui.kube.port_forward import forward_port
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.ledger_members import LedgerMembers
-from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable, PodUnavailable
+from bevel_tui.platforms.common.ledger_access import LedgerUnreadable, NodeAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS
@@ -37,7 +37,9 @@ from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
 class ClusterLedger(ClusterPods):
     """Implements `ContractAccess` for connected clusters. `unwanted` is the reason why the user wants no pods, or empty."""
 
-    def __init__(self, network: Network, plan: PlanLike, clusters: Mapping[str, Access], unwanted: str = "") -> None:
+    def __init__(
+        self, network: Network, plan: PlanLike, clusters: Mapping[str, ConnectedCluster], unwanted: str = ""
+    ) -> None:
         super().__init__(network, clusters, unwanted)
         self._plan = plan
         self._sockets = asyncio.Semaphore(SOCKETS)
@@ -51,9 +53,9 @@ class ClusterLedger(ClusterPods):
         """Wait between two requests."""
         await asyncio.sleep(seconds)
 
-    async def nodes(self, probe: str) -> Sequence[LedgerNode]:
+    async def nodes(self, probe: str) -> Sequence[NodeAccess]:
         """The nodes with this probe in all clusters of the network, also those of other operators."""
-        nodes: list[LedgerNode] = []
+        nodes: list[NodeAccess] = []
         for step in self._plan.steps:
             if not isinstance(step, CheckStep):
                 continue
@@ -62,7 +64,7 @@ class ClusterLedger(ClusterPods):
                 nodes += await self._find_nodes(step.cluster, endpoints)
         return nodes
 
-    async def _find_nodes(self, cluster: str, endpoints: Sequence[Endpoint]) -> list[LedgerNode]:
+    async def _find_nodes(self, cluster: str, endpoints: Sequence[Endpoint]) -> list[NodeAccess]:
         """The endpoints of one cluster. A cluster that cannot be read is reached by its names, from any other."""
         access = self._clusters.get(cluster)
         near = access or next(iter(self._clusters.values()))
@@ -75,14 +77,14 @@ class ClusterLedger(ClusterPods):
         dialer = await read_dialer(near)
         resolver = make_resolver(near, self._network, dialer)
 
-        async def reach(endpoint: Endpoint) -> LedgerNode:
+        async def reach(endpoint: Endpoint) -> NodeAccess:
             if not endpoint.exposed:
-                return LedgerNode(endpoint, None)
+                return NodeAccess(endpoint, None)
             via = endpoint.host
             if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
                 via = next(iter((await resolver.lookup(endpoint.host)).addresses), endpoint.host)
             pem = certificates.get(endpoint.id)
-            return LedgerNode(
+            return NodeAccess(
                 endpoint,
                 Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets),
                 None if pem is None else Trust(pem, endpoint.certificate_names, tokens.get(endpoint.id)),
@@ -153,7 +155,7 @@ class ClusterLedger(ClusterPods):
             await client.delete(ref)
 
     @contextmanager
-    def _use_client(self, cluster: str) -> Iterator[Cluster]:
+    def _use_client(self, cluster: str) -> Iterator[ClusterClient]:
         """The client of a cluster. Raises BevelError for what the cluster refuses."""
         client = self._clusters[cluster].client
         try:
@@ -166,7 +168,9 @@ class ClusterLedger(ClusterPods):
         return {**obj, "metadata": {**obj["metadata"], "labels": labels}}
 
 
-async def read_ledger_members(clusters: Mapping[str, Access], question: LedgerMembers) -> Mapping[str, str] | None:
+async def read_ledger_members(
+    clusters: Mapping[str, ConnectedCluster], question: LedgerMembers
+) -> Mapping[str, str] | None:
     """The reader for that question."""
     reader = platform(question.network.platform.type).member_reader()
     try:

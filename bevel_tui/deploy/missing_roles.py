@@ -10,7 +10,7 @@ import yaml
 
 from bevel_tui.clusters import jobs, probe_pod
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.backends import Backends
 from bevel_tui.deploy.build_images import read_versions
@@ -97,7 +97,7 @@ def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:
 
 
 async def _make_objects(
-    access: Access, rights: Iterable[Need], name: str, steps: Iterable[Step]
+    access: ConnectedCluster, rights: Iterable[Need], name: str, steps: Iterable[Step]
 ) -> list[Mapping[str, Any]]:
     """Return the objects in the order in which they must be applied. Raises ApiError."""
     roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(rights, name)))
@@ -127,7 +127,7 @@ async def _make_objects(
     return objects
 
 
-async def _has_namespace(access: Access, name: str) -> bool:
+async def _has_namespace(access: ConnectedCluster, name: str) -> bool:
     """Whether a namespace exists. One that the user may not read counts as missing."""
     try:
         return await access.client.get(ObjectRef("v1", "Namespace", name)) is not None
@@ -137,7 +137,7 @@ async def _has_namespace(access: Access, name: str) -> bool:
         return False
 
 
-async def _read_subject(access: Access) -> dict[str, str]:
+async def _read_subject(access: ConnectedCluster) -> dict[str, str]:
     """Return the user of this context as the subject of a binding. Raises ApiError."""
     review = await access.client.create(
         {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview", "metadata": {}}

@@ -11,7 +11,7 @@ from typing import Literal
 from bevel_tui.clusters.connect_clusters import (
     cluster_error,
 )
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
@@ -33,7 +33,7 @@ from bevel_tui.deploy.revoke_users import plan_revocations
 from bevel_tui.deploy.run.backend_interface import BackendFactories
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.deploy.run.event_log import Emitter
-from bevel_tui.deploy.run.run_context import Checks, Handoffs, RunContext, Schedule, Tools
+from bevel_tui.deploy.run.run_context import CheckProgress, Handoffs, RunContext, Schedule, StepTools
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.deploy.run.step_results import Progress
 from bevel_tui.deploy.run.workdir import workdir
@@ -148,7 +148,7 @@ def _resolve_secrets(plan: Plan) -> Secrets:
 
 async def _open_context(
     proposal: Proposal,
-    clusters: Mapping[str, Access],
+    clusters: Mapping[str, ConnectedCluster],
     options: RunOptions,
     backends: BackendFactories,
     watcher: Watcher,
@@ -174,7 +174,7 @@ async def _open_context(
         control=run.control if run else None,
         progress=progress,
         former_steps=proposal.former_steps,
-        tools=Tools(
+        tools=StepTools(
             driver=await backends.driver(options, environment_without_secrets(plan.steps)),
             charts=backends.charts(network, options, clusters),
             reach=backends.reach(network, options),
@@ -190,7 +190,7 @@ async def _open_context(
     return ctx
 
 
-def _plan_checks(proposal: Proposal, options: RunOptions) -> Checks:
+def _plan_checks(proposal: Proposal, options: RunOptions) -> CheckProgress:
     """Return the final checks, with those that earlier runs have not made. A first deployment ends with a transaction."""
     steps = final_check_steps(
         tuple(step for step in proposal.plan.steps if options.check or not isinstance(step, CheckStep))
@@ -199,7 +199,7 @@ def _plan_checks(proposal: Proposal, options: RunOptions) -> Checks:
     is_first = not proposal.running.has_inventory and all(
         each.state == "new" for each in proposal.network.organizations
     )
-    return Checks(
+    return CheckProgress(
         final_steps=steps,
         pending_clusters=frozenset(marks),
         needs_transaction=bool(steps) and (is_first or stored_records.TRANSACTION in marks.values()),

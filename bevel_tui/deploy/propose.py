@@ -9,7 +9,7 @@ from functools import partial
 
 from bevel_tui.clusters.chain_height import read_chain_height
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each, connect_some
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.observe import Readers, begin_observation, observe
 from bevel_tui.clusters.options import RunOptions
@@ -65,14 +65,18 @@ def list_used_clusters(plan: Plan, command: Command) -> set[str]:
 
 
 async def make_proposal(
-    network: Network, clusters: dict[str, Access], command: Command, options: RunOptions, backends: BackendFactories
+    network: Network,
+    clusters: dict[str, ConnectedCluster],
+    command: Command,
+    options: RunOptions,
+    backends: BackendFactories,
 ) -> Proposal:
     """Observe and decide. Clusters that only the last deployment used are added to `clusters`. Raises BevelError."""
     running = await observe(network, clusters, command, list_readers(clusters, options, backends))
     return decide(network, running, command)
 
 
-def list_readers(clusters: dict[str, Access], options: RunOptions, backends: BackendFactories) -> Readers:
+def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, backends: BackendFactories) -> Readers:
     """Return the readers for the questions that no API server answers."""
 
     async def connect(question: FormerCluster) -> None:
@@ -106,7 +110,7 @@ def list_readers(clusters: dict[str, Access], options: RunOptions, backends: Bac
 
 async def make_partial_proposal(
     network: Network,
-    clusters: dict[str, Access],
+    clusters: dict[str, ConnectedCluster],
     command: Command,
     options: RunOptions,
     backends: BackendFactories,
@@ -138,7 +142,7 @@ async def propose(
     name: CommandName,
     parts: BackendFactories | None = None,
     plan: Plan | None = None,
-) -> AsyncIterator[tuple[Proposal, dict[str, Access]]]:
+) -> AsyncIterator[tuple[Proposal, dict[str, ConnectedCluster]]]:
     """Connect, observe and decide. Yields the proposal and the open clusters. Raises BevelError.
 
     The commands ``read`` and ``check`` go on without clusters that cannot be used, as long as one can.
@@ -157,13 +161,13 @@ async def propose(
         await close_connections(clusters.values())
 
 
-async def check_state(network: Network, clusters: Mapping[str, Access]) -> list[CheckResult]:
+async def check_state(network: Network, clusters: Mapping[str, ConnectedCluster]) -> list[CheckResult]:
     """Return a failed check for each state that would block a deployment. Raises BevelError if that cannot be read."""
     proposal = await make_proposal(network, dict(clusters), Command("check"), RunOptions(), Backends())
     return await list_failed_checks(proposal, clusters)
 
 
-async def list_failed_checks(proposal: Proposal, clusters: Mapping[str, Access]) -> list[CheckResult]:
+async def list_failed_checks(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> list[CheckResult]:
     """Return the refusals of the network's state as checks. None counts while another run changes the network."""
     checks = describe_as_checks(proposal)
     with contextlib.suppress(ApiError):

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.rules.dependencies import Needs, Thing
+from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object
@@ -29,7 +29,7 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the problems of each cluster that has any."""
     findings: dict[str, list[Finding]] = {}
     namespaces: dict[str, set[str]] = {}
-    pods: dict[str, dict[Thing, Object]] = {}
+    pods: dict[str, dict[Dependency, Object]] = {}
     endpoints = [endpoint for network in snapshot.networks for endpoint in network.endpoints]
     needs = Needs(snapshot)
     for finding in diagnose(snapshot).findings:

@@ -24,7 +24,7 @@ REPOSITORY = "https://git.example.com/you/network.git"
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class ExportTarget:
     """The deployment tool, its Git repository (`repository`, `branch`), and the ClusterSecretStore, if there is one."""
 
     engine: str
@@ -33,7 +33,7 @@ class Target:
     store: str | None = None
 
 
-def render_texts(network: Network, plan: Plan, target: Target) -> dict[str, str]:
+def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str, str]:
     """All files except charts, by path."""
     work = Work(network, plan)
     match target.engine:
@@ -52,7 +52,7 @@ def render_texts(network: Network, plan: Plan, target: Target) -> dict[str, str]
     return contents
 
 
-def list_manual_steps(network: Network, plan: Plan, target: Target) -> list[str]:
+def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> list[str]:
     """The manual steps before or during the deployment, one sentence each."""
     work = Work(network, plan)
     sentences = []

@@ -15,7 +15,7 @@ from bevel_tui.records.steps import HandoffStep, KeysStep, ReleaseStep
 
 
 @dataclass(frozen=True, slots=True)
-class Hold:
+class ReleaseHold:
     """The reasons for holding a release: manual handoffs, keys that the user creates, and releases in other clusters."""
 
     step: ReleaseStep
@@ -31,7 +31,7 @@ def by_hand(work: Work, engine: str, store: str | None) -> list[HandoffStep]:
     return [h for h in work.handoffs if store is None or build_external_secrets(h, store) is None]
 
 
-def find_holds(work: Work, engine: str, store: str | None) -> dict[str, Hold]:
+def find_holds(work: Work, engine: str, store: str | None) -> dict[str, ReleaseHold]:
     """The held releases by step id, in the plan's order. Empty for helmfile, which runs on one machine."""
     if engine == "helmfile":
         return {}
@@ -47,5 +47,5 @@ def find_holds(work: Work, engine: str, store: str | None) -> dict[str, Hold]:
         )
         keys = work.keys_for(step)
         if handoffs or keys or other_releases:
-            holds_by_step[step.id] = Hold(step, handoffs, keys, other_releases)
+            holds_by_step[step.id] = ReleaseHold(step, handoffs, keys, other_releases)
     return holds_by_step

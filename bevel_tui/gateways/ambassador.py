@@ -20,7 +20,7 @@ from bevel_tui.gateways import placeholder_ambassador_charts
 from bevel_tui.gateways.chart_versions import EDGE_STACK, EDGE_STACK_CRDS, EMISSARY, EMISSARY_CRDS, GatewayChart
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
-    About,
+    GatewayDescription,
     build_source_ranges,
     closing_steps,
     crds_id,
@@ -81,11 +81,11 @@ behaviours: dict[str, ChartBehaviour] = {
 }
 
 
-def about(network: Network) -> About:
+def about(network: Network) -> GatewayDescription:
     """Describe the edition that the network uses."""
     ports = "80 (JSON-RPC and WebSocket by host name), 443 for components that use TLS, one port per node for p2p"
     if network.gateway.edition == "edge-stack":
-        return About(
+        return GatewayDescription(
             title=f"Ambassador Edge Stack 3.7.2 (chart {EDGE_STACK.version})",
             what="An API gateway built on Envoy (commercial edition). Bevel v1.3.0 uses the same version.",
             ports=ports,
@@ -97,7 +97,7 @@ def about(network: Network) -> About:
                 "emissary) serves the same routes without a licence."
             ),
         )
-    return About(
+    return GatewayDescription(
         title=f"Emissary-ingress {EMISSARY.version}",
         what="An API gateway built on Envoy (CNCF), the open-source edition of Ambassador.",
         ports=ports,

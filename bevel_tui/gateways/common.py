@@ -46,7 +46,7 @@ ADDRESS_SECONDS, DNS_SECONDS = 1.0, 2.0
 
 
 @dataclass(frozen=True, slots=True)
-class About:
+class GatewayDescription:
     """Description of a gateway. `notice` holds facts that the user must know before the deployment."""
 
     title: str

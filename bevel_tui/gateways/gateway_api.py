@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.gateways.common import About, closing_steps, exposed_endpoints
+from bevel_tui.gateways.common import GatewayDescription, closing_steps, exposed_endpoints
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -21,9 +21,9 @@ from bevel_tui.records.steps import AddressStep, Endpoint, ObjectRef, ReleaseSte
 behaviours: dict[str, ChartBehaviour] = {}
 
 
-def about(network: Network) -> About:
+def about(network: Network) -> GatewayDescription:
     """Describe the use of an existing Gateway."""
-    return About(
+    return GatewayDescription(
         title=GATEWAYS["gateway-api"].title,
         what="Routes on a Gateway that the cluster already has.",
         ports="a listener for each port in the plan",

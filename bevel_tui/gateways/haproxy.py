@@ -15,7 +15,7 @@ from typing import Any
 from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY, GatewayChart
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
-    About,
+    GatewayDescription,
     build_source_ranges,
     closing_steps,
     existing_steps,
@@ -78,9 +78,9 @@ def _choose_chart(network: Network) -> GatewayChart:
     return CURRENT_HAPROXY if network.has_current_defaults else HAPROXY
 
 
-def about(network: Network) -> About:
+def about(network: Network) -> GatewayDescription:
     """Describe HAProxy Ingress."""
-    return About(
+    return GatewayDescription(
         title=f"HAProxy Ingress {_choose_chart(network).version}",
         what="An ingress controller that routes HTTP by host, TLS by server name, and TCP by port.",
         ports="443 (TLS), 80 (plain HTTP), and one port for each node that needs TCP",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.gateways.common import About
+from bevel_tui.gateways.common import GatewayDescription
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
@@ -13,9 +13,9 @@ from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 behaviours: dict[str, ChartBehaviour] = {}
 
 
-def about(network: Network) -> About:
+def about(network: Network) -> GatewayDescription:
     """Describe a network without a gateway."""
-    return About(
+    return GatewayDescription(
         title="no gateway",
         what="No ports are exposed outside the cluster. Services are reached by their names inside the cluster.",
         ports="none",

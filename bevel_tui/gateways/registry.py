@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from importlib import import_module
 from typing import Protocol, cast
 
-from bevel_tui.gateways.common import About
+from bevel_tui.gateways.common import GatewayDescription
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.gateways.route_needs import RouteNeed
 from bevel_tui.records.objects import Object
@@ -34,7 +34,7 @@ class GatewayModule(Protocol):
     #: pod behaviour of every chart that the gateway installs, by chart name
     behaviours: Mapping[str, ChartBehaviour]
 
-    def about(self, network: Network) -> About:
+    def about(self, network: Network) -> GatewayDescription:
         """Describe the gateway, its ports and its licence."""
         ...
 

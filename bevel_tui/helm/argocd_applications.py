@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.helm.running_values import Running, merge_values, nest_value
+from bevel_tui.helm.running_values import RevisionValues, merge_values, nest_value
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.objects import get_spec
 
@@ -24,7 +24,7 @@ IN_CLUSTER = frozenset({"https://kubernetes.default.svc", "in-cluster"})
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
-def application_release(application: Mapping[str, Any]) -> Running | None:
+def application_release(application: Mapping[str, Any]) -> RevisionValues | None:
     """The release that an Application makes; None where it renders no chart. `defaults` are empty: the chart is in Git.
 
     The chart is called as its folder in the repository. With the path ``.``, as for a chart in an OCI registry, it is
@@ -43,7 +43,7 @@ def application_release(application: Mapping[str, Any]) -> Running | None:
         source.get("chart") or posixpath.basename(posixpath.normpath(f"{url}/{source['path']}")).removesuffix(".git")
     )
     revision = str(source.get("targetRevision") or "")
-    return Running(
+    return RevisionValues(
         name=str(helm.get("releaseName") or application["metadata"]["name"]),
         namespace=str((spec.get("destination") or {}).get("namespace") or "default"),
         chart=chart,

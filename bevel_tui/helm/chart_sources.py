@@ -35,7 +35,7 @@ T = TypeVar("T")
 Choice = ChartSource | Literal["stand-in", "public"]
 
 
-class Source(Protocol):
+class ChartLocation(Protocol):
     """A place that holds charts.
 
     `read` blocks. It raises LookupError if the chart is missing, FetchError, ValueError, OSError.
@@ -107,7 +107,7 @@ class ChartLocator:
         self._cache = Cache(cache)
         self._loop: asyncio.AbstractEventLoop | None = None
         self.bevel = BevelSource(self._cache, self._report_from_thread)
-        self._sources: dict[str, Source] = {}
+        self._sources: dict[str, ChartLocation] = {}
         self._found: dict[tuple[str, str, str], asyncio.Task[SourceChart]] = {}
 
     async def find(self, name: str, version: str, where: ChartSource | Literal["public"]) -> SourceChart:
@@ -132,7 +132,7 @@ class ChartLocator:
             with contextlib.suppress(RuntimeError):  # the run has ended
                 self._loop.call_soon_threadsafe(self.report, text)
 
-    def _open_default(self, name: str, version: str) -> Source:
+    def _open_default(self, name: str, version: str) -> ChartLocation:
         if name not in CHARTS:
             return self.bevel
         where = find_gateway_source(name)
@@ -141,13 +141,13 @@ class ChartLocator:
             raise BevelError(Code.CHART_MISSING, f"Chart {name} {version} was not found.", remedy=remedy)
         return self._open_source(where)
 
-    def _open_source(self, where: ChartSource) -> Source:
+    def _open_source(self, where: ChartSource) -> ChartLocation:
         key = str(where.path or where.repository or where.oci)
         if key not in self._sources:
             self._sources[key] = self._make_source(where)
         return self._sources[key]
 
-    def _make_source(self, where: ChartSource) -> Source:
+    def _make_source(self, where: ChartSource) -> ChartLocation:
         if where.path is not None:
             path = Path(where.path).expanduser().absolute()
             return ArchiveSource(str(path), partial(_read_file, path)) if path.is_file() else FolderSource(path)
@@ -180,7 +180,7 @@ def _read_file(path: Path) -> bytes:
     return path.read_bytes()
 
 
-def _read_chart(name: str, version: str, source: Source) -> SourceChart:
+def _read_chart(name: str, version: str, source: ChartLocation) -> SourceChart:
     try:
         if isinstance(source, FolderSource | ArchiveSource) and _is_manifest(name):
             tree = _from_manifest(source, name, version)

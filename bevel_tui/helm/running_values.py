@@ -23,7 +23,7 @@ _MANAGERS = {FLUX_NAME: FLUX, TRACKING: MANAGER}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Running:
+class RevisionValues:
     """One revision of a release. `given` are the values that Helm got, `defaults` those of the chart."""
 
     name: str
@@ -43,13 +43,13 @@ class Running:
         return merge_values(self.defaults, self.given)
 
 
-def running(secret: Object) -> Running:
+def running(secret: Object) -> RevisionValues:
     """Return the revision in a Secret of Helm. Raises ValueError if the Secret holds none, or a damaged one."""
     release = unpacked(secret)
     try:
         chart = release.get("chart") or {}
         chart_metadata = get_metadata(chart)
-        return Running(
+        return RevisionValues(
             name=str(release["name"]),
             namespace=str(release.get("namespace") or get_metadata(secret).get("namespace") or ""),
             chart=str(chart_metadata.get("name") or ""),

@@ -87,7 +87,7 @@ def _unusable_entry_error(context: str, reason: object) -> BevelError:
     )
 
 
-def _server_url(entry: validate_context.Entry) -> str:
+def _server_url(entry: validate_context.ContextEntry) -> str:
     """Return the server's URL without a query.
 
     An address without a scheme means plain HTTP (client-go, rest/url_utils.go).
@@ -107,7 +107,7 @@ def _server_url(entry: validate_context.Entry) -> str:
 Pair = tuple[bytes, bytes]
 
 
-async def _read_login(entry: validate_context.Entry, *, renew: bool) -> tuple[str | None, Pair | None]:
+async def _read_login(entry: validate_context.ContextEntry, *, renew: bool) -> tuple[str | None, Pair | None]:
     """Return the Authorization header and a plugin's client certificate. Credentials in the entry take precedence."""
     user = entry.user
     if token := _read_token(user, entry.context):
@@ -185,7 +185,7 @@ def _build_http_client(cluster: dict[str, Any], pair: Pair | None, proxy: str | 
     return http_client
 
 
-def cluster_for_plugins(entry: validate_context.Entry) -> dict[str, Any]:
+def cluster_for_plugins(entry: validate_context.ContextEntry) -> dict[str, Any]:
     """Return the cluster data for a plugin with `provideClusterInfo` (client-go, rest/exec.go).
 
     Raises BevelError(KUBECONFIG).

@@ -30,7 +30,7 @@ _REMOVED = {
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class ContextEntry:
     """The cluster and the user of a context, with absolute paths. The user may be empty."""
 
     context: str
@@ -38,7 +38,7 @@ class Entry:
     user: dict[str, Any] = field(repr=False)
 
 
-def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> Entry:
+def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
     """Return the cluster and the user of a context that kubectl and Helm can use.
 
     Raises BevelError(CONTEXT_UNKNOWN), or BevelError(KUBECONFIG) with the first reason why they cannot use it.
@@ -61,7 +61,7 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> Entry:
         for reason, remedy in reasons:
             file = kubeconfig.sources.get((section, context.cluster if section == "clusters" else context.user))
             raise BevelError(Code.KUBECONFIG, f"{title} in {file or 'the kubeconfig'} {reason}.", remedy=remedy)
-    return Entry(name, cluster, user)
+    return ContextEntry(name, cluster, user)
 
 
 Reasons = Iterator[tuple[str, str]]

@@ -48,9 +48,9 @@ def choose(
             _environ={**size, "TERM": env.get("TERM", "")},
         )
         return LiveView(console, unicode=TextStream(err).unicode)
-    from bevel_tui.output.lines import Lines
+    from bevel_tui.output.lines import LineRenderer
 
-    return Lines(err, colour=coloured)
+    return LineRenderer(err, colour=coloured)
 
 
 def results(

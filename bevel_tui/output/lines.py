@@ -51,7 +51,7 @@ HEARTBEAT = 60.0
 _QUIET = frozenset({"namespace", "secret", "keys", "handoff", "check"})
 
 
-class Lines(Renderer):
+class LineRenderer(Renderer):
     """Prints events to `stderr`. `zone` is the time zone of the times (None: the machine's)."""
 
     def __init__(self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None) -> None:

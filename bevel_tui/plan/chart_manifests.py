@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
     from bevel_tui.gateways.registry import GatewayModule
-    from bevel_tui.platforms.common.module_protocols import Charts
+    from bevel_tui.platforms.common.module_protocols import ReleasePlanner
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
@@ -56,7 +56,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return rendered
 
 
-def _ledger_charts() -> Iterator[Charts]:
+def _ledger_charts() -> Iterator[ReleasePlanner]:
     """Yield the platforms' charts, those of new networks first. A chart that extends a network may have the same name.
 
     Each platform is imported only when its turn comes.
@@ -66,7 +66,7 @@ def _ledger_charts() -> Iterator[Charts]:
 
 
 @cache
-def _find_module(chart: str, origin: ChartOrigin) -> Charts | GatewayModule:
+def _find_module(chart: str, origin: ChartOrigin) -> ReleasePlanner | GatewayModule:
     # any platform or gateway may have planned a chart of origin "own"
     if origin != "ledger":
         for gateway_module in (*(registry.gateway(name) for name in registry.MODULES), *registry.extras()):

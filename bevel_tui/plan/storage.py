@@ -14,7 +14,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
-from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, Volume, uses_cluster_class
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, VolumeSize, uses_cluster_class
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.pods import Role, merge_trees
@@ -69,7 +69,7 @@ def _set_sizes(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
     return step
 
 
-def _choose_size(network: Network, step: ReleaseStep, role: Role, volume: Volume) -> str | None:
+def _choose_size(network: Network, step: ReleaseStep, role: Role, volume: VolumeSize) -> str | None:
     """Return the size of a volume, or None if it keeps that of its planner or of its adopted release."""
     if volume.kind == "fixed":
         places = (network.cluster(step.cluster).pods.roles.get(role), network.pods.roles.get(role))

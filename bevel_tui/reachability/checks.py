@@ -21,7 +21,7 @@ from bevel_tui.reachability.check_kind import CheckOutcome, category_of
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
-from bevel_tui.reachability.ledger_questions import NO_QUESTIONS, Ask, NodeQuestions, Probe
+from bevel_tui.reachability.ledger_questions import NO_QUESTIONS, Ask, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.protocols import tls
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
@@ -57,7 +57,7 @@ async def check_cluster(
     resolver: Resolver,
     dialer: Dialer,
     trust: Mapping[str, str],
-    probes: Mapping[str, Probe],
+    probes: Mapping[str, ProtocolProbe],
     tokens: Mapping[str, str] | None = None,
     timeout: float = 5.0,  # noqa: ASYNC109 - of one attempt, part of the evidence
     retry: float = 0.0,
@@ -133,7 +133,7 @@ class _Run:
     dialer: Dialer
     trust: Mapping[str, str]
     tokens: Mapping[str, str]
-    probes: Mapping[str, Probe]
+    probes: Mapping[str, ProtocolProbe]
     timeout: float
     deadline: float
     service: str

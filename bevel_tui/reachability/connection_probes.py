@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.reachability.ledger_questions import Probe
+from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
@@ -43,4 +43,4 @@ async def stays_open(endpoint: Endpoint, target: Target, trust: Trust | None) ->
 
 
 #: the probes of all platforms, by `Endpoint.probe`
-CONNECTIONS = {"tls": Probe(stays_open), "tcp": Probe(stays_open)}
+CONNECTIONS = {"tls": ProtocolProbe(stays_open), "tcp": ProtocolProbe(stays_open)}

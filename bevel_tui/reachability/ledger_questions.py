@@ -18,7 +18,7 @@ PRIVATE_TRANSACTION = "ledger-private-transaction"
 Ask = Callable[[Endpoint, Target, Trust | None], Coroutine[object, object, ProbeResult]]
 
 
-class Probe(NamedTuple):
+class ProtocolProbe(NamedTuple):
     """How a component is asked whether it is well. `alpn` is what a client offers in the TLS handshake before."""
 
     ask: Ask

@@ -19,7 +19,7 @@ NODE_WAIT = 960
 _USER = 10001
 
 
-class Volume(NamedTuple):
+class JobVolume(NamedTuple):
     """A volume of the pod, and its mount path. `source` is the volume's source as in a pod's spec."""
 
     name: str
@@ -28,7 +28,7 @@ class Volume(NamedTuple):
 
 
 #: a /tmp of the pod's own, in memory
-SCRATCH = Volume("tmp", "/tmp", {"emptyDir": {"medium": "Memory"}})  # noqa: S108 - only in the pod
+SCRATCH = JobVolume("tmp", "/tmp", {"emptyDir": {"medium": "Memory"}})  # noqa: S108 - only in the pod
 #: prefix of the log lines in which a script reports its results
 MARK = "bevel-tui:"
 
@@ -60,7 +60,7 @@ def restricted_job(
     environment: Mapping[str, str],
     memory: str,
     deadline: int,
-    volumes: Sequence[Volume] = (),
+    volumes: Sequence[JobVolume] = (),
     pod: Mapping[str, Any] | None = None,
 ) -> dict[str, Any]:
     """The Job as JSON.

@@ -183,7 +183,7 @@ class ClusterSnapshot:
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
-class PlannedStep:
+class SnapshotStep:
     """The parts of a planned step that links between findings need.
 
     `renders` and `produces` are objects in `cluster` as ``Kind/namespace/name``; the namespace is empty for
@@ -245,7 +245,7 @@ class NetworkFacts:
     organizations: Mapping[str, str] = field(default_factory=dict)
     namespaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     domains: Mapping[str, str] = field(default_factory=dict)
-    steps: tuple[PlannedStep, ...] = ()
+    steps: tuple[SnapshotStep, ...] = ()
     endpoints: tuple[PlannedEndpoint, ...] = ()
     other_contexts: tuple[str, ...] = ()
     needed_voters: Mapping[str, int] = field(default_factory=dict)
@@ -339,7 +339,7 @@ class Snapshot:
 
 
 def object_key(kind: str, namespace: str | None, name: str) -> str:
-    """The object as `PlannedStep` writes it."""
+    """The object as `SnapshotStep` writes it."""
     return f"{kind}/{namespace or ''}/{name}"
 
 

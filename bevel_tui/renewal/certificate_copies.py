@@ -7,7 +7,7 @@ import binascii
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.helm.running_values import FLUX_NAME
 from bevel_tui.kube.client import ApiError, ref_of
@@ -18,7 +18,7 @@ from bevel_tui.renewal.decide.organization_certificates import renewal_error
 
 
 async def replace_copies(
-    access: Access, namespace: str, kinds: Sequence[str], old: bytes, new: bytes, *, apart_from: str = ""
+    access: ConnectedCluster, namespace: str, kinds: Sequence[str], old: bytes, new: bytes, *, apart_from: str = ""
 ) -> tuple[str, ...]:
     """Replace the certificate `old` (PEM) in the ConfigMaps or Secrets (`kinds`) of a namespace.
 
@@ -53,7 +53,7 @@ def _find_copies(
     return copies
 
 
-async def _write_values(access: Access, obj: dict[str, Any], new_values: Mapping[str, str]) -> None:
+async def _write_values(access: ConnectedCluster, obj: dict[str, Any], new_values: Mapping[str, str]) -> None:
     """Write as the field manager that applied the values, if there is one. Helm refuses to upgrade values that
     another manager has changed."""
     for owner, fields in _list_appliers(obj):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Collection, Mapping, Sequence
 from functools import partial
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.node_states import list_workloads
 from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal, evaluate_in
@@ -23,7 +23,7 @@ from bevel_tui.renewal.replace_nodes import replace_pod
 
 async def replace_readers(
     proposal: RenewalProposal,
-    clusters: Mapping[str, Access],
+    clusters: Mapping[str, ConnectedCluster],
     changed: Sequence[CertificateSecret],
     stop_signal: StopSignal,
 ) -> AsyncGenerator[Renewal, None]:

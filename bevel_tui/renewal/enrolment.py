@@ -8,11 +8,11 @@ from datetime import UTC, datetime, timedelta
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
-    Answers,
+    EnrolledIdentity,
     Enrolment,
     HeldCertificate,
-    Identity,
-    Node,
+    RenewalResults,
+    RenewedNode,
     find_refusal,
     parse_certificate,
 )
@@ -27,7 +27,9 @@ from bevel_tui.renewal.signatures import find_job_settings, sign_with_ca
 _YEAR = timedelta(days=365)
 
 
-async def enrol_identities(org: OrganizationRenewal, identities: Sequence[Identity], *, may_sign: bool = True) -> None:
+async def enrol_identities(
+    org: OrganizationRenewal, identities: Sequence[EnrolledIdentity], *, may_sign: bool = True
+) -> None:
     """Get new certificates and keep them in `org.new`. Raises BevelError. No Secret is changed.
 
     `may_sign`: the certificate of an identity that the CA does not know is extended without it.
@@ -81,7 +83,7 @@ async def _sign_certificates(org: OrganizationRenewal, entries: Sequence[HeldCer
     )
 
 
-async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | Node]) -> Answers:
+async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | RenewedNode]) -> RenewalResults:
     """Run the Job that enrols identities and queries nodes. Raises BevelError."""
     image, pod = await find_job_settings(org)
     host = _ca_host(org.known.ca) if any(isinstance(task, Enrolment) for task in tasks) else ""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import partial
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ApiError, ref_of
@@ -27,7 +27,7 @@ from bevel_tui.renewal.organization_state import read_own_organizations
 _KIND, _NAME = "PrometheusRule", "ledger-certificates"
 
 
-async def update_expiry_alerts(network: Network, clusters: Mapping[str, Access]) -> None:
+async def update_expiry_alerts(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
     """Write the rules that are missing or outdated, where the Prometheus operator is. Raises BevelError and ApiError."""
     if network.monitoring is None:
         return
@@ -44,7 +44,7 @@ async def update_expiry_alerts(network: Network, clusters: Mapping[str, Access])
                 raise
 
 
-async def _write_rule(access: Access, rule: Object, exists: bool) -> None:
+async def _write_rule(access: ConnectedCluster, rule: Object, exists: bool) -> None:
     await (access.client.patch(ref_of(rule), rule) if exists else create_missing(access.client, rule))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, run_job
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
@@ -19,7 +19,7 @@ _LINES = 10_000
 RENEWAL = "renewal"
 
 
-async def read_job_result(access: Access, network: Network, job: dict[str, Any]) -> Sequence[str]:
+async def read_job_result(access: ConnectedCluster, network: Network, job: dict[str, Any]) -> Sequence[str]:
     """Run a Job and return its log. Raises BevelError if the Job cannot run, exceeds its deadline, or ends early."""
     name = f"{job['metadata']['namespace']}/{get_name(job)}"
     try:

@@ -10,7 +10,7 @@ from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.common.renewal.renewal_records import Identity
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
@@ -19,7 +19,7 @@ from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.replace_nodes import replace_node, require_working_orderers
 
 #: a node with its organization. It has no LedgerNode if no service depends on it
-DueNode = tuple[OrganizationRenewal, Identity, LedgerNode | None]
+DueNode = tuple[OrganizationRenewal, EnrolledIdentity, LedgerNode | None]
 
 
 async def replace_due_nodes(

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
@@ -24,19 +24,21 @@ __all__ = ["OrganizationRenewal", "read_own_organizations", "renewal_error", "re
 class OrganizationRenewal(OrganizationCertificates):
     """An organization with its cluster, and the state of its nodes."""
 
-    access: Access
+    access: ConnectedCluster
     #: number of channels that each orderer led at the last query
     leads: dict[str, int] = field(default_factory=dict)
     #: the nodes that were down when the replacements began, and have not returned
     down: set[str] = field(default_factory=set)
 
     @classmethod
-    def begin(cls, decided: OrganizationCertificates, clusters: Mapping[str, Access]) -> OrganizationRenewal:
+    def begin(cls, decided: OrganizationCertificates, clusters: Mapping[str, ConnectedCluster]) -> OrganizationRenewal:
         """The state before the first change."""
         return cls(**{**vars(decided), "new": {}}, access=clusters[decided.organization.cluster])
 
 
-async def read_own_organizations(network: Network, clusters: Mapping[str, Access]) -> list[OrganizationRenewal]:
+async def read_own_organizations(
+    network: Network, clusters: Mapping[str, ConnectedCluster]
+) -> list[OrganizationRenewal]:
     """This operator's organizations that have a CA in these clusters now. Raises BevelError."""
     found = await evaluate(partial(list_own_organizations, network), begin_observation(network, clusters), clusters)
     return [OrganizationRenewal.begin(organization, clusters) for organization in found]

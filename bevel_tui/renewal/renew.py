@@ -12,12 +12,12 @@ from contextlib import aclosing, asynccontextmanager
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.operation import Operation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.renewal.renewal_records import Change, Identity
+from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange, EnrolledIdentity
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
@@ -78,7 +78,7 @@ async def renew(
 
 
 @asynccontextmanager
-async def _connect_own_clusters(network: Network, kubeconfig: str | None) -> AsyncIterator[dict[str, Access]]:
+async def _connect_own_clusters(network: Network, kubeconfig: str | None) -> AsyncIterator[dict[str, ConnectedCluster]]:
     clusters = await connect_all(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
     try:
         yield clusters
@@ -87,7 +87,7 @@ async def _connect_own_clusters(network: Network, kubeconfig: str | None) -> Asy
 
 
 async def _renew_with_cas(
-    proposal: RenewalProposal, clusters: Mapping[str, Access], stop_signal: StopSignal, wanted: RenewalScope
+    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
 ) -> AsyncGenerator[Renewal, None]:
     everywhere = [OrganizationRenewal.begin(org, clusters) for org in proposal.organizations]
     if wanted.new_keys:
@@ -150,7 +150,7 @@ async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Rene
         org.new.clear()
 
 
-async def _renew_person(org: OrganizationRenewal, identity: Identity) -> Renewal:
+async def _renew_person(org: OrganizationRenewal, identity: EnrolledIdentity) -> Renewal:
     """Renew an administrator or a user. If the ledger identifies administrators by their certificates, it accepts the
     old and the new one until the Secret contains the new one."""
     entries = [entry for entry in identity.held if not entry.profile]
@@ -162,10 +162,10 @@ async def _renew_person(org: OrganizationRenewal, identity: Identity) -> Renewal
         new = org.new.get((entry.secret, entry.certificate), entry.pem)
         old = entry.before or entry.pem
         try:
-            await change_ledger_configuration(org, Change("add", new=new, signed_before=True))
+            await change_ledger_configuration(org, CertificateChange("add", new=new, signed_before=True))
         except BevelError:
             await restore_old_certificates(org, identity)
             raise
-        await change_ledger_configuration(org, Change("remove", old=old))
+        await change_ledger_configuration(org, CertificateChange("remove", old=old))
     await remove_old_certificates(org, identity)
     return org.report("renewed", identity)

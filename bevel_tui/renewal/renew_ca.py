@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Change
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.certificate_copies import replace_copies
@@ -46,7 +46,7 @@ async def renew_authority(
         org.known, org.ca_renewed = replace(org.known, ca=new, ca_before=old), True
     old, new = org.known.ca_before or b"", org.known.ca
     yield org.report_ca("enrolled")
-    places = await change_ledger_configuration(org, Change("replace", old=old, new=new))
+    places = await change_ledger_configuration(org, CertificateChange("replace", old=old, new=new))
     yield org.report_ca("published", ", ".join(places))
     await replace_pod(org.access, org.namespace, platform_renewal.authority_workload(org.network, org.organization))
     from_git: list[str] = []

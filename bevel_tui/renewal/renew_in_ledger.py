@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.clusters.jobs import name_job
-from bevel_tui.platforms.common.renewal.renewal_records import Change
+from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
 from bevel_tui.records.labels import network_labels
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.job_results import RENEWAL, read_job_result
@@ -13,13 +13,13 @@ from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.signatures import find_job_settings
 
 
-async def change_ledger_configuration(org: OrganizationRenewal, change: Change) -> tuple[str, ...]:
+async def change_ledger_configuration(org: OrganizationRenewal, change: CertificateChange) -> tuple[str, ...]:
     """Make a change in every part of the ledger's configuration that contains the certificate, and return the names
     of these parts. Parts that already have the change stay as they are. Raises BevelError."""
     return tuple(org.own.read_ledger(await run_ledger_job(org, change)))
 
 
-async def run_ledger_job(org: OrganizationRenewal, change: Change) -> Sequence[str]:
+async def run_ledger_job(org: OrganizationRenewal, change: CertificateChange) -> Sequence[str]:
     """Make the change, and return the Job's log. Raises BevelError."""
     _, pod = await find_job_settings(org)
     job = org.own.ledger_job(

@@ -8,10 +8,10 @@ import time
 from collections.abc import AsyncGenerator, Sequence
 from dataclasses import replace
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.node_control import NodePods, read_pods, restart_node
 from bevel_tui.kube.client import ApiError
-from bevel_tui.platforms.common.renewal.renewal_records import Identity, Node, parse_certificate
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, parse_certificate
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_status
 from bevel_tui.records.renewal import Renewal
@@ -26,7 +26,9 @@ _READY = 600.0
 _READY_AFTER_OUTAGE = 90.0
 
 
-async def replace_node(org: OrganizationRenewal, one: Identity, remark: str = "") -> AsyncGenerator[Renewal, None]:
+async def replace_node(
+    org: OrganizationRenewal, one: EnrolledIdentity, remark: str = ""
+) -> AsyncGenerator[Renewal, None]:
     """Renew one node. If it fails, restore the old certificates, unless they have expired, and raise BevelError."""
     await write_new_certificates(org, one)
     yield org.report("enrolled", one, remark)
@@ -59,14 +61,16 @@ async def require_working_orderers(org: OrganizationRenewal) -> None:
     await require_working_nodes(org, [_describe_expected_node(org, orderer) for orderer in orderers])
 
 
-def _list_other_orderers(org: OrganizationRenewal, identity: Identity) -> tuple[Identity, ...]:
+def _list_other_orderers(org: OrganizationRenewal, identity: EnrolledIdentity) -> tuple[EnrolledIdentity, ...]:
     """The other working orderers if the node is one. They must take part in consensus before the next node is replaced."""
     if identity.role != "orderer":
         return ()
     return tuple(orderer for orderer in org.known.of("orderer") if orderer.name not in {identity.name, *org.down})
 
 
-def _describe_expected_node(org: OrganizationRenewal, identity: Identity, *, replaced: bool = False) -> Node:
+def _describe_expected_node(
+    org: OrganizationRenewal, identity: EnrolledIdentity, *, replaced: bool = False
+) -> RenewedNode:
     """The expected state of a node. With `replaced` it must show the certificate in its Secret."""
     from cryptography.hazmat.primitives import hashes
 
@@ -76,7 +80,7 @@ def _describe_expected_node(org: OrganizationRenewal, identity: Identity, *, rep
     return org.own.node(org.network, identity, org.namespace, fingerprint)
 
 
-async def _add_pod_address(org: OrganizationRenewal, node: Node) -> Node:
+async def _add_pod_address(org: OrganizationRenewal, node: RenewedNode) -> RenewedNode:
     """Peers get no address: clients in the cluster must find a peer by its name before the next one stops."""
     for orderer in org.known.of("orderer"):
         if orderer.name == node.name:
@@ -88,7 +92,7 @@ async def _add_pod_address(org: OrganizationRenewal, node: Node) -> Node:
     return node
 
 
-async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[Node]) -> None:
+async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[RenewedNode]) -> None:
     """Check that all nodes work within their timeouts. Raises BevelError."""
     if not nodes:
         return
@@ -109,7 +113,7 @@ async def require_working_nodes(org: OrganizationRenewal, nodes: Sequence[Node])
         raise BevelError(Code.STEP_FAILED, message, remedy=REMEDY, details=tuple(problems))
 
 
-async def replace_pod(access: Access, namespace: str, workload: str, seconds: float | None = None) -> None:
+async def replace_pod(access: ConnectedCluster, namespace: str, workload: str, seconds: float | None = None) -> None:
     """Restart a StatefulSet with one pod, and wait until the pod is ready. Raises BevelError."""
     try:
         await restart_node(NodePods.of_stateful_set(access, namespace, workload), seconds or _READY)

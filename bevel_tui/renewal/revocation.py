@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     REVOKED,
     REVOKING,
     USER_STATE,
-    Identity,
+    EnrolledIdentity,
     Withdrawal,
 )
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
@@ -95,14 +95,14 @@ async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: Withdrawal) -> set
     return {certificate.serial_number for certificate in issued if certificate.public_key() not in needed}
 
 
-async def remember_serials(org: OrganizationRenewal, user: Identity) -> None:
+async def remember_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
     """Note a user's certificates before their renewal, because they stay valid. Raises BevelError."""
     serials = " ".join(f"{serial:x}" for serial in sorted(user.serials | user.earlier_serials))
     secret = ObjectRef("v1", "Secret", user.held[0].secret, org.namespace)
     await patch_secret(org.access, secret, {}, {EARLIER_SERIALS: serials})
 
 
-async def _mark_users(org: OrganizationRenewal, users: Iterable[Identity], state: str) -> None:
+async def _mark_users(org: OrganizationRenewal, users: Iterable[EnrolledIdentity], state: str) -> None:
     for user in users:
         for entry in reversed(user.held):  # the first Secret decides
             secret = ObjectRef("v1", "Secret", entry.secret, org.namespace)

@@ -12,7 +12,7 @@ from functools import partial
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kube.client import ref_of
-from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, Change
+from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
@@ -51,7 +51,7 @@ async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> N
     for _ in range(_ROUNDS):
         await write_record(org, record)
         present: dict[str, set[str]] = {channel: set() for channel in channels}
-        for kind, details in read_reports(await run_ledger_job(org, Change("revoke"))):
+        for kind, details in read_reports(await run_ledger_job(org, CertificateChange("revoke"))):
             if kind == "list":
                 channel, _, text = details.partition(" ")
                 present[channel].add(text)

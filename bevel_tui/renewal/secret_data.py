@@ -6,16 +6,16 @@ from __future__ import annotations
 import base64
 from collections.abc import Mapping
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.kube.client import ApiError
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Identity, parse_certificate
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, parse_certificate
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.decide.organization_certificates import renewal_error
 from bevel_tui.renewal.organization_state import OrganizationRenewal
 from bevel_tui.renewal.vault import write_to_vault
 
 
-async def write_new_certificates(org: OrganizationRenewal, one: Identity) -> None:
+async def write_new_certificates(org: OrganizationRenewal, one: EnrolledIdentity) -> None:
     """Write an identity's new certificates and its CA's current one into its Secrets, and keep the old ones beside
     them."""
     changes: dict[str, dict[str, str | None]] = {}
@@ -29,7 +29,7 @@ async def write_new_certificates(org: OrganizationRenewal, one: Identity) -> Non
     await _patch_all(org, changes)
 
 
-async def remove_old_certificates(org: OrganizationRenewal, one: Identity) -> None:
+async def remove_old_certificates(org: OrganizationRenewal, one: EnrolledIdentity) -> None:
     """Remove the old certificates after the new ones are verified."""
     changes: dict[str, dict[str, str | None]] = {}
     for secret, key in _collect_old_certificates(one):
@@ -37,7 +37,7 @@ async def remove_old_certificates(org: OrganizationRenewal, one: Identity) -> No
     await _patch_all(org, changes)
 
 
-async def restore_old_certificates(org: OrganizationRenewal, one: Identity) -> None:
+async def restore_old_certificates(org: OrganizationRenewal, one: EnrolledIdentity) -> None:
     """Restore the old certificates."""
     changes: dict[str, dict[str, str | None]] = {}
     for (secret, key), old in _collect_old_certificates(one).items():
@@ -76,7 +76,7 @@ async def patch_secret_and_vault(
 
 
 async def patch_secret(
-    access: Access,
+    access: ConnectedCluster,
     secret: ObjectRef,
     data: Mapping[str, str | None],
     annotations: Mapping[str, str | None] | None = None,
@@ -100,7 +100,7 @@ def _pair_with_old(key: str, new: bytes, old: bytes) -> dict[str, str | None]:
     return {key: encode_certificate(new), key + BEFORE: encode_certificate(old)}
 
 
-def _collect_old_certificates(identity: Identity) -> dict[tuple[str, str], bytes]:
+def _collect_old_certificates(identity: EnrolledIdentity) -> dict[tuple[str, str], bytes]:
     """The entries of the identity's Secrets that a renewal may change, with their old values."""
     old_certificates = {(entry.secret, entry.certificate): entry.before or entry.pem for entry in identity.held}
     return old_certificates | {(copy.secret, copy.key): copy.before or copy.pem for copy in identity.authorities}

@@ -12,7 +12,7 @@ from contextlib import aclosing
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import StopSignal, evaluate_in
 from bevel_tui.network.model import Network
@@ -36,7 +36,7 @@ _NAME = 64
 
 
 async def renew(
-    proposal: RenewalProposal, clusters: Mapping[str, Access], stop_signal: StopSignal
+    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
     """Renew the proposal's Secrets. The caller holds the Leases. Raises BevelError."""
     renewed_secrets = []
@@ -54,7 +54,9 @@ async def renew(
         yield tls_secret.report("renewed")
 
 
-async def _write_new_certificate(access: Access, network: Network, tls_secret: CertificateSecret) -> CertificateSecret:
+async def _write_new_certificate(
+    access: ConnectedCluster, network: Network, tls_secret: CertificateSecret
+) -> CertificateSecret:
     """Write a new certificate into the Secret, unless an earlier run has done it, and then into Vault. Raises
     BevelError."""
     if not tls_secret.before:
@@ -77,7 +79,7 @@ async def _write_new_certificate(access: Access, network: Network, tls_secret: C
     return tls_secret
 
 
-async def _sign_longer_certificate(access: Access, network: Network, tls_secret: CertificateSecret) -> bytes:
+async def _sign_longer_certificate(access: ConnectedCluster, network: Network, tls_secret: CertificateSecret) -> bytes:
     current_time = datetime.now(UTC).replace(microsecond=0)
     begins = current_time - timedelta(minutes=5)  # clocks differ
     longer_certificate = LongerCertificate(
@@ -111,7 +113,7 @@ def _make_common_name(pem: bytes, current_time: datetime) -> str:
     return host[: _NAME - len(day)] + day
 
 
-async def _check_shown_certificate(access: Access, network: Network, tls_secret: CertificateSecret) -> None:
+async def _check_shown_certificate(access: ConnectedCluster, network: Network, tls_secret: CertificateSecret) -> None:
     """Check that the server shows its new certificate, if it can be asked. Raises BevelError."""
     from cryptography.hazmat.primitives import hashes
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
@@ -22,7 +22,7 @@ from bevel_tui.renewal.organization_state import OrganizationRenewal
 
 
 async def sign_certificates(
-    access: Access,
+    access: ConnectedCluster,
     network: Network,
     secret: ObjectRef,
     wanted: Sequence[LongerCertificate | RevocationList],

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, HeldCertificate, Identity
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, HeldCertificate
 from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
 from bevel_tui.records.objects import get_name
 from bevel_tui.records.steps import ObjectRef
@@ -34,7 +34,7 @@ async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> N
             await _store_values(org, secret, {key: f"p{secrets.token_hex(16)}".encode()})
 
 
-async def replace_keys(org: OrganizationRenewal, users: Sequence[Identity]) -> None:
+async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentity]) -> None:
     """Give users new keys, and certificates with the attributes that the CA has for them. Raises BevelError."""
     entries = [entry for user in users for entry in user.held]
     keys, drafts = {}, {}

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
@@ -44,7 +44,7 @@ async def set_vault_entries(
 
 
 async def replace_in_vault(
-    access: Access, network: Network, namespace: str, path: str, pairs: Iterable[tuple[bytes, bytes]]
+    access: ConnectedCluster, network: Network, namespace: str, path: str, pairs: Iterable[tuple[bytes, bytes]]
 ) -> None:
     """Replace certificates (old and new PEM) in an entry of Vault. `path` is below the organization's prefix. Can be
     repeated. Raises BevelError."""
@@ -53,7 +53,7 @@ async def replace_in_vault(
 
 
 async def _run_vault_job(
-    access: Access,
+    access: ConnectedCluster,
     network: Network,
     namespace: str,
     tasks: Sequence[str],

@@ -20,7 +20,7 @@ from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMA
 from bevel_tui.sandbox.apiserver.command_result import Ended
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.fake_dns_admin import DnsAdministrator
-from bevel_tui.sandbox.fake_external_dns import ExternalDns
+from bevel_tui.sandbox.fake_external_dns import FakeExternalDns
 from bevel_tui.sandbox.gateway.controller import GatewayController
 from bevel_tui.sandbox.gateway.listeners import Gateways
 from bevel_tui.sandbox.name_server import NameServer
@@ -102,7 +102,7 @@ class Conductor:
         self.descriptions = Descriptions(self.world)
         self.gateways = Gateways(self.world, self.descriptions.changed)
         self.person = DnsAdministrator(self.world)
-        self.external_dns = ExternalDns(self.world)
+        self.external_dns = FakeExternalDns(self.world)
         self.world.troubles.listeners += [self.descriptions.changed, self.external_dns.changed]
         self._simulators: list[Simulator] = []
         self._tasks: list[asyncio.Task[None]] = []

@@ -14,7 +14,7 @@ import asyncio
 from datetime import UTC, datetime
 
 from bevel_tui.gateways.external_dns import find_settings
-from bevel_tui.reachability.dns.external_dns import Controller, find_controllers, owner_of
+from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers, owner_of
 from bevel_tui.records.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import MutableObject, get_annotations, get_name
 from bevel_tui.sandbox.fake_dns_admin import networks_in
@@ -26,7 +26,7 @@ TTL_ANNOTATION = "external-dns.alpha.kubernetes.io/ttl"
 ROUND_SECONDS = 2.0
 
 
-class ExternalDns:
+class FakeExternalDns:
     """The controllers of all clusters."""
 
     def __init__(self, world: World) -> None:
@@ -103,15 +103,19 @@ class ExternalDns:
                 is_blocked = self._write_records(controller, name, service) or is_blocked
         return is_blocked
 
-    def _find_active_controllers(self, site: Site) -> list[Controller]:
+    def _find_active_controllers(self, site: Site) -> list[ExternalDnsController]:
         if site.name in self._installed or _has_its_own(site):
             controllers = find_controllers(site.view.all("Deployment"))
             return [controller for controller in controllers if controller.ready]
         if self.world.troubles.unannounced(site.name):
             return []
-        return [Controller("", "external-dns", True, ("--source=service", f"--txt-owner-id=sandbox-{site.name}"), "")]
+        return [
+            ExternalDnsController(
+                "", "external-dns", True, ("--source=service", f"--txt-owner-id=sandbox-{site.name}"), ""
+            )
+        ]
 
-    def _write_records(self, controller: Controller, name: str, service: MutableObject) -> bool:
+    def _write_records(self, controller: ExternalDnsController, name: str, service: MutableObject) -> bool:
         """Point a name to a Service unless the name has another owner. Returns whether a fault currently prevents it."""
         names, created_names = self.world.names, self._made[controller.owner]
         registry = _registry_name(controller, name)
@@ -136,7 +140,7 @@ class ExternalDns:
         return False
 
 
-def _has_no_port(controller: Controller) -> bool:
+def _has_no_port(controller: ExternalDnsController) -> bool:
     """Whether a controller sends its updates to port 0, which is the default [pkg/apis/externaldns/types.go]."""
     return controller.option("provider") == ("rfc2136",) and controller.option("rfc2136-port") in ((), ("0",))
 
@@ -150,7 +154,7 @@ def _service_key(service: MutableObject) -> str:
     return f"{service['metadata']['namespace']}/{service['metadata']['name']}"
 
 
-def _registry_name(controller: Controller, name: str) -> str:
+def _registry_name(controller: ExternalDnsController, name: str) -> str:
     return controller.registry_names(name, ("a",))[0]
 
 
@@ -159,7 +163,7 @@ def _list_targets(service: MutableObject) -> tuple[str, ...]:
     return announced(service, *TARGETS) or tuple(own_addresses)
 
 
-def _announced_names(controller: Controller, service: MutableObject) -> list[str]:
+def _announced_names(controller: ExternalDnsController, service: MutableObject) -> list[str]:
     if not _list_targets(service):
         return []
     return [name.rstrip(".") for name in announced(service, *controller.annotations)]

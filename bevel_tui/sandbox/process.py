@@ -39,7 +39,7 @@ class ClusterSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class Running:
+class RunningSandbox:
     """A sandbox that runs in this process. Tests use `conductor` to cause faults."""
 
     kubeconfig: Path
@@ -76,7 +76,7 @@ async def serve(
     domains: Sequence[str] = (),
     faults: Sequence[str] = (),
     certificate_age: float = 0.0,
-) -> AsyncIterator[Running]:
+) -> AsyncIterator[RunningSandbox]:
     """Run simulated clusters and all other parts of the sandbox until the context ends. `faults` (`NAME[:TARGET]`)
     are active from the start. `certificate_age` is the age in days of a ledger's new certificates.
 
@@ -115,7 +115,7 @@ async def serve(
             kubeconfig = write_kubeconfig(servers.values(), folder / "kubeconfig")
         except OSError as error:
             raise BevelError(Code.SANDBOX, f"The sandbox cannot start: {error}") from error
-        yield Running(kubeconfig, conductor, dict(servers))
+        yield RunningSandbox(kubeconfig, conductor, dict(servers))
 
 
 async def run_foreground(

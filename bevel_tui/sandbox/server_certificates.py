@@ -18,7 +18,7 @@ from cryptography import x509
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject
 
 
-class Authority:
+class CertificateAuthority:
     """A certificate authority. `pem` is its certificate."""
 
     def __init__(self, common_name: str, *, days: int = 30) -> None:

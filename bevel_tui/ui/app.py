@@ -25,7 +25,7 @@ from bevel_tui.ui import signals
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.control_characters import ControlCharacterFilter
 from bevel_tui.ui.key_order import OrderedKeys
-from bevel_tui.ui.palette import Command, Commands
+from bevel_tui.ui.palette import Commands, PaletteCommand
 from bevel_tui.ui.themes import THEMES, named_colours, reduce_colours
 
 if TYPE_CHECKING:
@@ -180,16 +180,16 @@ class BevelApp(OrderedKeys[int]):
                 f"Show the {run_name}", "The run continues in the background", partial(self.show_run, session)
             )
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """The places that do not depend on the screen: open screens, runs, and the way out."""
         for screen in reversed(self.screen_stack[:-2]):  # the last one is the list of places itself
             heading = getattr(screen, "heading", "")
             if heading:
-                yield Command(heading, "open screen", partial(self.return_to, screen))
+                yield PaletteCommand(heading, "open screen", partial(self.return_to, screen))
         for session in self.sessions:
             run_name = f"{session.view.command} of {session.network or 'a network'}"
-            yield Command(run_name.capitalize(), "run", partial(self.show_run, session))
-        yield Command("Quit", "q", self.action_quit)
+            yield PaletteCommand(run_name.capitalize(), "run", partial(self.show_run, session))
+        yield PaletteCommand("Quit", "q", self.action_quit)
 
     def action_press_key(self, key: str) -> None:
         """Press a key that a dialog names in its border. The click has taken the focus, so its last field gets it back."""
@@ -286,17 +286,17 @@ class BevelApp(OrderedKeys[int]):
         self.exit(last.exit_code if last is not None else 0)
 
     def _ask_about_answers(self, lost: list[str]) -> None:
-        from bevel_tui.ui.widgets.dialog import Answer, Dialog
+        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
         def answered(answer: str | None) -> None:
             if answer == "leave":
                 self._exit_with_run_code()
 
-        answers = (Answer("stay", "Stay", "s"), Answer("leave", "Quit", "q", danger=True))
+        answers = (DialogButton("stay", "Stay", "s"), DialogButton("leave", "Quit", "q", danger=True))
         self.push_screen(Dialog("Quit?", "\n".join(lost), answers), answered)
 
     def _ask_about_runs(self, running: list[Session]) -> None:
-        from bevel_tui.ui.widgets.dialog import Answer, Dialog
+        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
         names = ", ".join(f"{s.view.command} of {s.network or 'a network'}" for s in running)
 
@@ -316,9 +316,9 @@ class BevelApp(OrderedKeys[int]):
                 "Quit?",
                 f"Quitting ends the {names}.\n\n{consequence}",
                 (
-                    Answer("stay", "Keep watching", "k"),
-                    Answer("stop", "Finish the running steps, then quit", "f"),
-                    Answer("now", "Quit within two seconds", "n", danger=True),
+                    DialogButton("stay", "Keep watching", "k"),
+                    DialogButton("stop", "Finish the running steps, then quit", "f"),
+                    DialogButton("now", "Quit within two seconds", "n", danger=True),
                 ),
             ),
             answered,

@@ -29,7 +29,7 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from bevel_tui.ui.help import Hint, help_of
-from bevel_tui.ui.palette import Command, Places
+from bevel_tui.ui.palette import PaletteCommand, PlaceProvider
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.header import Header
 
@@ -83,7 +83,7 @@ class BaseScreen(Screen[None]):
         """The screen's own widgets."""
         yield from ()
 
-    def commands(self) -> Iterable[Command]:
+    def commands(self) -> Iterable[PaletteCommand]:
         """Palette commands of this screen, in addition to its keys."""
         return ()
 
@@ -142,9 +142,11 @@ class BaseScreen(Screen[None]):
 
     def action_go(self) -> None:
         """Offer every place to which the user can go from here."""
-        self.app.push_screen(CommandPalette(providers=[Places], placeholder="Go to an object, a cluster or a page"))
+        self.app.push_screen(
+            CommandPalette(providers=[PlaceProvider], placeholder="Go to an object, a cluster or a page")
+        )
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """The places that this screen knows, for the key `:`. Their help holds other words that find them."""
         return ()
 

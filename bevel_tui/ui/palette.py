@@ -13,7 +13,7 @@ from textual.content import Content
 from bevel_tui.views.text_filter import is_match, mark_matches
 
 
-class Command(NamedTuple):
+class PaletteCommand(NamedTuple):
     """One command of a screen, as `BaseScreen.commands` yields them."""
 
     title: str
@@ -27,23 +27,23 @@ class Commands(Provider):
     One provider keeps the order. Textual sorts several providers by their speed.
     """
 
-    def _unique_commands(self) -> Iterator[Command]:
+    def _unique_commands(self) -> Iterator[PaletteCommand]:
         titles: set[str] = set()
         for command in (*self._screen_commands(), *self._key_commands(), *self._app_commands()):
             if command.title not in titles:
                 titles.add(command.title)
                 yield command
 
-    def _screen_commands(self) -> Iterator[Command]:
+    def _screen_commands(self) -> Iterator[PaletteCommand]:
         offered = getattr(self.screen, "commands", None)
         if offered is not None:
             yield from offered()
 
-    def _app_commands(self) -> Iterator[Command]:
+    def _app_commands(self) -> Iterator[PaletteCommand]:
         for title, help_text, run, _ in self.app.get_system_commands(self.screen):
-            yield Command(title, help_text, run)
+            yield PaletteCommand(title, help_text, run)
 
-    def _key_commands(self) -> Iterator[Command]:
+    def _key_commands(self) -> Iterator[PaletteCommand]:
         listed_actions = {"app.command_palette", "command_palette"}
         for active in self.screen.active_bindings.values():
             binding = active.binding
@@ -52,7 +52,7 @@ class Commands(Provider):
                 continue
             listed_actions.add(binding.action)
             key = self.app.get_key_display(binding)
-            yield Command(
+            yield PaletteCommand(
                 binding.description,
                 f"{active.tooltip} (key: {key})" if active.tooltip else f"Key: {key}",
                 partial(self.app.run_action, binding.action, active.node),
@@ -76,10 +76,10 @@ class Commands(Provider):
 _MOST = 100
 
 
-class Places(Provider):
+class PlaceProvider(Provider):
     """The places to which the user can go: those of the screen, the open screens, the runs, and Quit (`:q`)."""
 
-    def _list_places(self) -> Iterator[Command]:
+    def _list_places(self) -> Iterator[PaletteCommand]:
         yield from getattr(self.screen, "places", tuple)()
         yield from getattr(self.app, "places", tuple)()
 
@@ -101,7 +101,7 @@ def _marked_title(title: str, query: str) -> Content:
     return Content.assemble(*((text, "bold underline" if kind else "") for text, kind in spans))
 
 
-def _distance(place: Command, query: str) -> tuple[int, int]:
+def _distance(place: PaletteCommand, query: str) -> tuple[int, int]:
     """How far a place is from the query: exact words come first, then a title that begins with it."""
     lower_query, title = query.lower().strip(), place.title.lower()
     if lower_query in place.help.lower().split() or lower_query == title:

@@ -11,13 +11,13 @@ from dataclasses import dataclass
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.objects import Object, get_metadata, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.object_health import Health, health
+from bevel_tui.views.object_health import ObjectHealth, health
 
 _WATCHED = ("Job", "StatefulSet", "Deployment", "DaemonSet", "PersistentVolumeClaim")
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class ChangeEntry:
     """A change. `time` is seconds since the epoch, `state` the state after the change."""
 
     time: float
@@ -26,10 +26,10 @@ class Entry:
     text: str
 
 
-def changes(before: Snapshot, after: Snapshot, was: Diagnosis, now: Diagnosis) -> tuple[Entry, ...]:
+def changes(before: Snapshot, after: Snapshot, was: Diagnosis, now: Diagnosis) -> tuple[ChangeEntry, ...]:
     """The changes between two snapshots: clusters, then findings, then checks."""
     found = [*_clusters(before, after), *_findings(after.taken, was, now), *_checks(before, after)]
-    return tuple(Entry(after.taken, cluster, state, text) for cluster, state, text in found)
+    return tuple(ChangeEntry(after.taken, cluster, state, text) for cluster, state, text in found)
 
 
 _Told = tuple[str, str, str]
@@ -83,7 +83,7 @@ def _name(obj: Object) -> str:
     return f"{meta.get('namespace')}/{meta.get('name')}"
 
 
-def _healths(cluster: ClusterSnapshot, kind: str) -> dict[str, Health]:
+def _healths(cluster: ClusterSnapshot, kind: str) -> dict[str, ObjectHealth]:
     return {_name(obj): health(obj) for obj in cluster.of(kind)}
 
 

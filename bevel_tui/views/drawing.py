@@ -32,7 +32,7 @@ _TOPIC_BOX = 36
 _GAP = 2
 
 
-class Node(NamedTuple):
+class DrawnNode(NamedTuple):
     """A node of the ledger. `role` is a word such as ``peer``."""
 
     role: str
@@ -45,11 +45,11 @@ class Phase(NamedTuple):
     title: str
     state: str
     note: str = ""
-    nodes: tuple[Node, ...] = ()
+    nodes: tuple[DrawnNode, ...] = ()
     short_note: str = ""
 
 
-class Part(NamedTuple):
+class DrawingPart(NamedTuple):
     """What a user can select: a cluster, or an organization in it. `network` tells organizations of the same name apart."""
 
     cluster: str
@@ -62,7 +62,7 @@ class OrganizationBox:
     """An organization. `note` is a short fact, such as its height."""
 
     name: str
-    nodes: tuple[Node, ...] = ()
+    nodes: tuple[DrawnNode, ...] = ()
     state: str = PLANNED
     note: str = ""
     network: str = ""
@@ -99,9 +99,9 @@ class Picture(NamedTuple):
     """The lines of a drawing, and the place of each part as (lines, columns). A cluster comes before its organizations."""
 
     lines: list[Line]
-    places: dict[Part, tuple[range, range]]
+    places: dict[DrawingPart, tuple[range, range]]
 
-    def find_part(self, column: int, line: int) -> Part | None:
+    def find_part(self, column: int, line: int) -> DrawingPart | None:
         """The innermost part at a cell."""
         for part, (lines, columns) in reversed(self.places.items()):
             if line in lines and column in columns:
@@ -119,7 +119,7 @@ class _Detail(IntEnum):
 
 
 #: a line inside a box, and the part that it belongs to. None in place of the line is a rule across the box
-_Inner = tuple[Line | None, Part | None]
+_Inner = tuple[Line | None, DrawingPart | None]
 
 
 def find_worst(states: Iterable[str], default: str = PLANNED) -> str:
@@ -138,7 +138,7 @@ def name_role(release: str, organization: str) -> str:
     return "CA" if roles[-1] == "ca" else roles[-1]
 
 
-def draw(drawing: Drawing, canvas: Canvas, selected: Part | None = None) -> Picture:
+def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) -> Picture:
     """Lay out the drawing in the middle of the canvas. If even the smallest boxes do not fit, each cluster is one word."""
     if not drawing.clusters:
         return Picture([], {})
@@ -152,7 +152,7 @@ def draw(drawing: Drawing, canvas: Canvas, selected: Part | None = None) -> Pict
     return _draw_words(drawing, canvas, selected)
 
 
-def _draw_topics(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
+def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> Picture:
     """Boxes if they fit side by side, else a table."""
     if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
         picture = _draw_boxes(drawing, canvas.width, _Detail.TOTALS, selected)
@@ -161,7 +161,7 @@ def _draw_topics(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Pic
     return _draw_table(drawing, canvas, selected)
 
 
-def _draw_table(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
+def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> Picture:
     """A row for each cluster and a column for each topic. If rows are left out, the most urgent ones stay."""
 
     def sign(state: str) -> str:
@@ -190,7 +190,10 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Pict
             text, kind = row.get(title, ("", ""))
             spans.append((gap + text.ljust(width), kind))
         spans += [(gap + ", ".join(box.name for box in cluster.organizations), "dim")] if has_names else []
-        picture.places[Part(cluster.name)] = (range(len(picture.lines), len(picture.lines) + 1), range(canvas.width))
+        picture.places[DrawingPart(cluster.name)] = (
+            range(len(picture.lines), len(picture.lines) + 1),
+            range(canvas.width),
+        )
         picture.lines.append(canvas.fit(*spans))
     if hidden := len(drawing.clusters) - len(clusters):
         picture.lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
@@ -199,7 +202,7 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Pict
     return picture
 
 
-def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Part | None) -> Picture:
+def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> Picture:
     clusters = drawing.clusters
     is_pair = len(clusters) == 2 and width >= 2 * _NARROWEST + _ARROWS and not drawing.topics
     has_bus = len(clusters) > 1 and not is_pair and not drawing.topics
@@ -224,7 +227,7 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Part | 
         for index, (cluster, content) in enumerate(zip(row, contents, strict=True)):
             start = left + margin + index * (box_width + gap)
             columns = range(start, start + box_width)
-            picture.places[Part(cluster.name)] = (range(top, top + height), columns)
+            picture.places[DrawingPart(cluster.name)] = (range(top, top + height), columns)
             for line, (_, part) in enumerate(content, start=top + 1):
                 if part is not None:
                     first_line = picture.places[part][0].start if part in picture.places else line
@@ -232,7 +235,11 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Part | 
             is_selected = selected is not None and selected.cluster == cluster.name and selected not in picture.places
             boxes.append(
                 _frame_box(
-                    cluster, content, Canvas(box_width, height), is_selected or selected == Part(cluster.name), has_bus
+                    cluster,
+                    content,
+                    Canvas(box_width, height),
+                    is_selected or selected == DrawingPart(cluster.name),
+                    has_bus,
                 )
             )
         between = _draw_arrows(drawing, height) if is_pair else [((" " * gap, ""),)] * height
@@ -278,7 +285,7 @@ def _frame_box(
     return [*lines, draw_border("╰┬" if has_bus else "╰─", foot, "╯")]
 
 
-def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: Part | None) -> list[_Inner]:
+def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: DrawingPart | None) -> list[_Inner]:
     content: list[_Inner] = []
     if detail is _Detail.TOTALS:
         nodes = [node for organization in cluster.organizations for node in organization.nodes]
@@ -287,7 +294,7 @@ def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected
     gap: list[_Inner] = [((), None)] if detail is _Detail.ROOMY else []
     for organization in cluster.organizations:
         content += gap
-        part = Part(cluster.name, organization.name, organization.network)
+        part = DrawingPart(cluster.name, organization.name, organization.network)
         sign = _sign_state(organization.state) if organization.state in ("failed", "warning", "unknown") else ""
         name = (sign, (organization.name, "match" if part == selected else "bold"))
         if detail is _Detail.ORGANIZATIONS:
@@ -316,8 +323,8 @@ def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> 
     return [(line, None) for line in lines]
 
 
-def _draw_roles(nodes: Sequence[Node], canvas: Canvas, detail: _Detail) -> list[Line]:
-    by_role: dict[str, list[Node]] = {}
+def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> list[Line]:
+    by_role: dict[str, list[DrawnNode]] = {}
     for node in nodes:
         by_role.setdefault(node.role, []).append(node)
     inner, words = Canvas(canvas.width - 2), []
@@ -327,7 +334,7 @@ def _draw_roles(nodes: Sequence[Node], canvas: Canvas, detail: _Detail) -> list[
     return [(("  ", ""), *line) for line in (words if detail is _Detail.ROOMY else _flow(words, inner.width))]
 
 
-def _draw_nodes(nodes: Sequence[Node], width: int) -> Line:
+def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
     """A sign for each node; their number if the signs do not fit."""
     if 2 * len(nodes) - 1 <= width:
         return tuple(
@@ -374,7 +381,7 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 
 
-def _draw_words(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Picture:
+def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> Picture:
     """Each cluster as its name and nodes, in columns, on as few lines as hold them."""
     picture, clusters = Picture([], {}), drawing.clusters
     nodes_of = [[node for box in cluster.organizations for node in box.nodes] for cluster in clusters]
@@ -393,7 +400,7 @@ def _draw_words(drawing: Drawing, canvas: Canvas, selected: Part | None) -> Pict
             )
             signs = _draw_nodes(nodes, pitch - _GAP - measure(word) - 1)
             word = (*word, (" ", ""), *signs) if measure(word) + measure(signs) < pitch - _GAP else word
-            picture.places[Part(cluster.name)] = (
+            picture.places[DrawingPart(cluster.name)] = (
                 range(line, line + 1),
                 range(measure(spans), measure(spans) + measure(word)),
             )

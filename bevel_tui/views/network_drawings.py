@@ -8,14 +8,14 @@ from bevel_tui.diagnosis.health.judge import judge_health, judge_links
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import get_status
 from bevel_tui.views.checks import find_links
-from bevel_tui.views.drawing import ClusterBox, Drawing, Node, OrganizationBox, find_worst, name_role
+from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, find_worst, name_role
 from bevel_tui.views.state_labels import few
 from bevel_tui.wizard import choices, fields, questions, tables
 from bevel_tui.wizard.proposals import role_field
 
 if TYPE_CHECKING:
     from bevel_tui.records.findings import Diagnosis
-    from bevel_tui.records.snapshot import ClusterSnapshot, PlannedStep, Snapshot
+    from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
     from bevel_tui.views.overview import OrganizationRow, Overview
     from bevel_tui.wizard.answers import Draft
 
@@ -67,14 +67,14 @@ def describe_draft(draft: Draft) -> Drawing:
     return Drawing(tuple(clusters), caption=" · ".join(facts))
 
 
-def _list_planned_nodes(draft: Draft, index: int) -> tuple[Node, ...]:
-    nodes: list[Node] = []
+def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:
+    nodes: list[DrawnNode] = []
     for key in questions.counted(draft):
         path = ("organizations", index, role_field(draft.platform), key)
         count = draft.get(path)
         count = fields.field(path).default if count is None else count
         role = key if key == "ipfs" else key.replace("ies", "y").removesuffix("s")
-        nodes += [Node(role)] * min(_MOST_NODES, count if isinstance(count, int) else bool(count))
+        nodes += [DrawnNode(role)] * min(_MOST_NODES, count if isinstance(count, int) else bool(count))
     return tuple(nodes)
 
 
@@ -110,7 +110,7 @@ def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnos
     return Drawing(tuple(clusters), judge_links(snapshot) | find_links(snapshot.checks))
 
 
-def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diagnosis) -> list[tuple[str, Node]]:
+def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diagnosis) -> list[tuple[str, DrawnNode]]:
     """The nodes of an organization by the names of their releases. A release with an endpoint is a node."""
     place, cluster = row.place, snapshot.cluster(row.place.cluster)
     nodes = []
@@ -132,11 +132,13 @@ def list_running_nodes(snapshot: Snapshot, row: OrganizationRow, diagnosis: Diag
                     state = "stopped" if row.state == "stopped" else "unknown"
                 else:
                     state = broken.get(str(step.release)) or _judge_node(cluster, step, diagnosis)
-                nodes.append((str(step.release), Node(name_role(str(step.release), place.organization or ""), state)))
+                nodes.append(
+                    (str(step.release), DrawnNode(name_role(str(step.release), place.organization or ""), state))
+                )
     return nodes
 
 
-def _judge_node(cluster: ClusterSnapshot, step: PlannedStep, diagnosis: Diagnosis) -> str:
+def _judge_node(cluster: ClusterSnapshot, step: SnapshotStep, diagnosis: Diagnosis) -> str:
     """Whether the workloads of a release have a ready pod. A node without one has failed if its namespace has an error."""
     for kind, namespace, name in (key.split("/", 2) for key in step.renders):
         if kind in _WORKLOADS and not get_status(cluster.find(kind, namespace, name) or {}).get("readyReplicas"):

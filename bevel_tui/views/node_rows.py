@@ -16,7 +16,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Object, get_name, get_spec, get_status
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.network_drawings import list_running_nodes
-from bevel_tui.views.objects import Subject, find_pods
+from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.overview import OrganizationRow, Overview
 
 
@@ -42,7 +42,7 @@ class NodeRow:
     height: int | None
     peers: int | None
     restarts: int | None
-    workload: Subject | None
+    workload: ScreenSubject | None
     pod: str
     addresses: tuple[str, ...]
     cause: Finding | None
@@ -79,7 +79,7 @@ def _list_rows(
             if (each.cluster, each.organization, each.node) == identity and each.network in {"", place.network}
         ]
         workloads = [
-            Subject(place.cluster, *key.split("/", 2))
+            ScreenSubject(place.cluster, *key.split("/", 2))
             for step in network.steps
             if (step.cluster, step.organization, step.release) == identity
             for key in step.renders
@@ -138,7 +138,7 @@ def _describe_pods(pods: Sequence[Object]) -> str:
     return "no pod"
 
 
-def _find_cause(diagnosis: Diagnosis, workloads: Sequence[Subject], pods: Sequence[Object]) -> Finding | None:
+def _find_cause(diagnosis: Diagnosis, workloads: Sequence[ScreenSubject], pods: Sequence[Object]) -> Finding | None:
     places = {(workload.cluster, workload.namespace) for workload in workloads}
     names = {*(workload.name for workload in workloads), *map(get_name, pods)}
     for finding in diagnosis.findings:

@@ -12,76 +12,80 @@ from bevel_tui.records.objects import Object, get_metadata, get_spec, get_status
 State = Literal["ok", "waiting", "warning", "failed", "skipped"]
 
 
-class Health(NamedTuple):
+class ObjectHealth(NamedTuple):
     """`state` is a state of `views.state_labels`, `note` a text from the object."""
 
     state: State
     note: str = ""
 
 
-def health(obj: Object) -> Health:
+def health(obj: Object) -> ObjectHealth:
     """The state of an object, by its kind. Kinds without a state are ``ok`` if they exist."""
     kind = str(obj.get("kind") or "")
     if get_metadata(obj).get("deletionTimestamp"):
-        return Health("waiting", "being deleted")
+        return ObjectHealth("waiting", "being deleted")
     judge = _BY_KIND.get(kind)
-    return judge(get_spec(obj), get_status(obj)) if judge is not None else Health("ok")
+    return judge(get_spec(obj), get_status(obj)) if judge is not None else ObjectHealth("ok")
 
 
-def _pod_health(spec: Any, status: Any) -> Health:
+def _pod_health(spec: Any, status: Any) -> ObjectHealth:
     phase = str(status.get("phase") or "Pending")
     entries = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
     restarts = sum(int(entry.get("restartCount") or 0) for entry in entries)
     restarts_text = f", restarted {restarts} x" if restarts else ""
     if phase == "Succeeded":
-        return Health("ok", "completed")
+        return ObjectHealth("ok", "completed")
     if phase == "Failed":
-        return Health("failed", str(status.get("reason") or "failed") + restarts_text)
+        return ObjectHealth("failed", str(status.get("reason") or "failed") + restarts_text)
     for entry in entries:
         waiting = (entry.get("state") or {}).get("waiting") or {}
         reason = str(waiting.get("reason") or "")
         if reason and reason not in ("ContainerCreating", "PodInitializing"):
-            return Health(
+            return ObjectHealth(
                 "failed" if restarts or "Err" in reason or "BackOff" in reason else "waiting",
                 f"{reason}{restarts_text}",
             )
     if _condition_status(status, "Ready") == "True":
-        return Health("ok", f"ready{restarts_text}")
+        return ObjectHealth("ok", f"ready{restarts_text}")
     started = [e for e in status.get("initContainerStatuses") or () if "running" in (e.get("state") or {})]
     if started:
-        return Health("waiting", f"init container {started[0].get('name')}{restarts_text}")
-    return Health("waiting", ("not ready" if phase == "Running" else phase.lower()) + restarts_text)
+        return ObjectHealth("waiting", f"init container {started[0].get('name')}{restarts_text}")
+    return ObjectHealth("waiting", ("not ready" if phase == "Running" else phase.lower()) + restarts_text)
 
 
-def _job_health(spec: Any, status: Any) -> Health:
+def _job_health(spec: Any, status: Any) -> ObjectHealth:
     if _condition_status(status, "Complete") == "True":
-        return Health("ok", "complete")
+        return ObjectHealth("ok", "complete")
     if _condition_status(status, "Failed") == "True":
-        return Health("failed", "failed")
+        return ObjectHealth("failed", "failed")
     tries = int(status.get("failed") or 0)
-    return Health(
+    return ObjectHealth(
         "waiting",
         f"running, {tries} attempts failed" if tries else "running" if status.get("active") else "not started",
     )
 
 
-def _replicas_health(spec: Any, status: Any) -> Health:
+def _replicas_health(spec: Any, status: Any) -> ObjectHealth:
     stated_replicas = (spec.get("replicas"), status.get("desiredNumberScheduled"), 1)
     wanted_replicas = int(next(number for number in stated_replicas if number is not None))
     ready = int(status.get("readyReplicas") or status.get("numberReady") or 0)
-    return Health("ok" if ready >= wanted_replicas else "waiting", f"{ready}/{wanted_replicas} ready")
+    return ObjectHealth("ok" if ready >= wanted_replicas else "waiting", f"{ready}/{wanted_replicas} ready")
 
 
-def _claim_health(spec: Any, status: Any) -> Health:
+def _claim_health(spec: Any, status: Any) -> ObjectHealth:
     phase = str(status.get("phase") or "Pending")
-    return Health("ok" if phase == "Bound" else "failed" if phase == "Lost" else "waiting", phase.lower())
+    return ObjectHealth("ok" if phase == "Bound" else "failed" if phase == "Lost" else "waiting", phase.lower())
 
 
-def _service_health(spec: Any, status: Any) -> Health:
+def _service_health(spec: Any, status: Any) -> ObjectHealth:
     if spec.get("type") != "LoadBalancer":
-        return Health("ok", str(spec.get("type") or "ClusterIP"))
+        return ObjectHealth("ok", str(spec.get("type") or "ClusterIP"))
     service_addresses = addresses(status)
-    return Health("ok", ", ".join(service_addresses)) if service_addresses else Health("waiting", "no address yet")
+    return (
+        ObjectHealth("ok", ", ".join(service_addresses))
+        if service_addresses
+        else ObjectHealth("waiting", "no address yet")
+    )
 
 
 def addresses(status: Any) -> tuple[str, ...]:

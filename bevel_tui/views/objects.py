@@ -11,7 +11,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.state_labels import Line, glyph, style
 
 
-class Subject(NamedTuple):
+class ScreenSubject(NamedTuple):
     """The object that a screen or an action is about."""
 
     cluster: str
@@ -25,7 +25,7 @@ def _namespace_and_name(obj: Object) -> tuple[str, str]:
     return str(meta.get("namespace") or ""), str(meta.get("name"))
 
 
-def find_pods(snapshot: Snapshot, subject: Subject) -> list[Object]:
+def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Object]:
     """The pod itself, or the pods that a workload owns, directly or through a ReplicaSet."""
     cluster = snapshot.cluster(subject.cluster)
     if cluster is None:
@@ -45,7 +45,7 @@ def _owner_keys(obj: Object) -> set[tuple[str, str]]:
     return {(str(owner.get("kind")), str(owner.get("name"))) for owner in references}
 
 
-def find_containers(snapshot: Snapshot, subject: Subject) -> tuple[tuple[str, str], ...]:
+def find_containers(snapshot: Snapshot, subject: ScreenSubject) -> tuple[tuple[str, str], ...]:
     """(pod, container) of all logs that belong to the subject; init containers come first."""
     pod_containers = []
     for pod in find_pods(snapshot, subject):
@@ -55,7 +55,7 @@ def find_containers(snapshot: Snapshot, subject: Subject) -> tuple[tuple[str, st
     return tuple(pod_containers)
 
 
-def describe_object(snapshot: Snapshot, subject: Subject) -> list[Line]:
+def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
     """Conditions of the object and its pods, states of their containers, then their events, newest first.
 
     What is wrong has a sign. The lines are neither wrapped nor cleaned.
@@ -112,7 +112,7 @@ def _state_lines(kind: str, obj: Object) -> Iterator[Line]:
     yield ()
 
 
-def list_events(snapshot: Snapshot, subject: Subject) -> list[Line]:
+def list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
     """The events of an object and its pods, newest first. The lines are neither wrapped nor cleaned."""
     cluster, pods = snapshot.cluster(subject.cluster), find_pods(snapshot, subject)
     if cluster is None:

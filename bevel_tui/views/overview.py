@@ -25,7 +25,7 @@ _ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent"
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class OverviewPlace:
     """An organization in a cluster. With `organization` None: the cluster's gateway and shared parts."""
 
     cluster: str
@@ -40,7 +40,7 @@ class OrganizationRow:
     number of peers.
     """
 
-    place: Place
+    place: OverviewPlace
     state: State
     pods: tuple[int, int]
     releases: tuple[int, int]
@@ -112,9 +112,9 @@ def _missing_cluster(name: str, context: str) -> ClusterRow:
     return ClusterRow(name, context, "unknown", note, "", False, none, (), none, none, none, ())
 
 
-def places(snapshot: Snapshot, cluster: str) -> tuple[Place, ...]:
+def places(snapshot: Snapshot, cluster: str) -> tuple[OverviewPlace, ...]:
     """The organizations of a cluster, then its gateway. Without a plan, one entry for each namespace."""
-    organization_places: list[Place] = []
+    organization_places: list[OverviewPlace] = []
     for network in snapshot.networks:
         namespaces: dict[str | None, dict[str, None]] = {}
         for step in network.steps:
@@ -123,18 +123,18 @@ def places(snapshot: Snapshot, cluster: str) -> tuple[Place, ...]:
         for organization, home in network.organizations.items():
             if home == cluster:
                 organization_places.append(
-                    Place(cluster, network.name, organization, tuple(namespaces.get(organization, ())))
+                    OverviewPlace(cluster, network.name, organization, tuple(namespaces.get(organization, ())))
                 )
         assigned_namespaces = {name for place in organization_places for name in place.namespaces}
         other_namespaces = tuple(
             name for name in network.namespaces.get(cluster, ()) if name not in assigned_namespaces
         )
         if other_namespaces:
-            organization_places.append(Place(cluster, network.name, None, other_namespaces))
+            organization_places.append(OverviewPlace(cluster, network.name, None, other_namespaces))
     return tuple(organization_places)
 
 
-def belongs(finding: Finding, place: Place) -> bool:
+def belongs(finding: Finding, place: OverviewPlace) -> bool:
     """Whether a finding belongs to this place: to one of its namespaces."""
     return finding.cluster == place.cluster and finding.namespace in place.namespaces
 
@@ -176,7 +176,7 @@ def _cluster_row(
 
 
 def _organization_row(
-    snapshot: Snapshot, cluster: ClusterSnapshot, place: Place, findings: Iterable[Finding]
+    snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace, findings: Iterable[Finding]
 ) -> OrganizationRow:
     organization_findings = [finding for finding in findings if belongs(finding, place)]
     pods = [pod for pod in cluster.of("Pod") if _is_in_place(pod, place) and _should_run(pod)]
@@ -258,7 +258,7 @@ def _of_findings(findings: Iterable[Finding]) -> State:
     return "failed" if "error" in severities else "warning" if "warning" in severities else "ok"
 
 
-def _is_in_place(obj: Object, place: Place) -> bool:
+def _is_in_place(obj: Object, place: OverviewPlace) -> bool:
     return get_metadata(obj).get("namespace") in place.namespaces
 
 

@@ -15,8 +15,8 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import Object, get_metadata
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.object_health import Health, health
-from bevel_tui.views.overview import Place
+from bevel_tui.views.object_health import ObjectHealth, health
+from bevel_tui.views.overview import OverviewPlace
 
 #: the kinds of objects that are shown, in this order
 KINDS = (
@@ -33,7 +33,7 @@ class ObjectRow:
     kind: str
     namespace: str
     name: str
-    health: Health
+    health: ObjectHealth
     missing: bool = False
 
 
@@ -47,11 +47,11 @@ class ReleaseRow:
     name: str | None
     status: str
     revision: int
-    health: Health
+    health: ObjectHealth
     objects: tuple[ObjectRow, ...]
 
 
-def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: Place) -> tuple[ReleaseRow, ...]:
+def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: OverviewPlace) -> tuple[ReleaseRow, ...]:
     """Releases in the order of the plan, then other releases, then objects without a release."""
     cluster = snapshot.cluster(place.cluster)
     if cluster is None:
@@ -86,11 +86,11 @@ def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: Place) -> tuple[Re
                 name,
                 status,
                 state.revision if state is not None else 0,
-                Health(_worst_health(objects).state, f"applied by {MANAGER}: {application}")
+                ObjectHealth(_worst_health(objects).state, f"applied by {MANAGER}: {application}")
                 if application
                 else _release_health(status, objects, troubled.get(("Release", namespace, str(name))))
                 if status or cluster.knows("Secret")
-                else Health(_worst_health(objects).state, "release not readable"),
+                else ObjectHealth(_worst_health(objects).state, "release not readable"),
                 objects,
             )
         )
@@ -101,35 +101,37 @@ def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: Place) -> tuple[Re
     return tuple(rows)
 
 
-def _release_health(status: str, objects: Iterable[ObjectRow], trouble: Finding | None) -> Health:
+def _release_health(status: str, objects: Iterable[ObjectRow], trouble: Finding | None) -> ObjectHealth:
     if not status:
-        return Health("skipped", "not installed")
+        return ObjectHealth("skipped", "not installed")
     if (trouble is not None and trouble.severity == "error") or status in ("failed", "superseded"):
-        return Health("failed", status)
+        return ObjectHealth("failed", status)
     if status != "deployed":
-        return Health("waiting", status)
-    return Health(_worst_health(objects).state, status)
+        return ObjectHealth("waiting", status)
+    return ObjectHealth(_worst_health(objects).state, status)
 
 
-def _worst_health(objects: Iterable[ObjectRow]) -> Health:
+def _worst_health(objects: Iterable[ObjectRow]) -> ObjectHealth:
     order = ("failed", "warning", "waiting")
     object_states = {row.health.state for row in objects}
     state = next((state for state in order if state in object_states), "ok")
-    return Health(state)  # type: ignore[arg-type]
+    return ObjectHealth(state)  # type: ignore[arg-type]
 
 
-def _health_with_finding(observed_health: Health, finding: Finding | None) -> Health:
+def _health_with_finding(observed_health: ObjectHealth, finding: Finding | None) -> ObjectHealth:
     """The health of an object. An object may look well although something is wrong with it, such as a workload that
     somebody has scaled to 0."""
     if finding is None or observed_health.state in ("failed", "warning"):
         return observed_health
-    return Health("failed" if finding.severity == "error" else "warning", f"{finding.code}, see the findings")
+    return ObjectHealth("failed" if finding.severity == "error" else "warning", f"{finding.code}, see the findings")
 
 
 class _Owners:
     """Finds the release of each object."""
 
-    def __init__(self, cluster: ClusterSnapshot, place: Place, planned: dict[tuple[str, str], tuple[str, ...]]) -> None:
+    def __init__(
+        self, cluster: ClusterSnapshot, place: OverviewPlace, planned: dict[tuple[str, str], tuple[str, ...]]
+    ) -> None:
         releases_by_object = {key: release for (_, release), keys in planned.items() for key in keys}
         names = {release for _, release in planned} | {release.name for release in cluster.releases}
         self._by_release: dict[tuple[str, str | None], list[Object]] = {}
@@ -170,5 +172,5 @@ def _object_rows(
     for key in expected:
         kind, object_namespace, name = key.split("/", 2)
         if kind in KINDS and object_namespace == namespace and (kind, object_namespace, name) not in existing_keys:
-            rows.append(ObjectRow(kind, object_namespace, name, Health("failed", "missing"), missing=True))
+            rows.append(ObjectRow(kind, object_namespace, name, ObjectHealth("failed", "missing"), missing=True))
     return tuple(sorted(rows, key=lambda row: (KINDS.index(row.kind), row.name)))

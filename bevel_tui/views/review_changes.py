@@ -36,7 +36,7 @@ _OTHER_STEPS = {
 }
 
 
-class Row(NamedTuple):
+class DifferenceRow(NamedTuple):
     """One difference. `sign` is + (added), ~ (changed), - (deleted) or ✗ (refused)."""
 
     sign: str
@@ -45,7 +45,7 @@ class Row(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Comparison:
+class PresetComparison:
     """A Network against its clusters. `deployed` is the preset that they have stored; None if it cannot be read."""
 
     network: Network
@@ -63,7 +63,7 @@ class Comparison:
         return any(change.group == "refuse" and not change.needs for change in self.preview.changes)
 
 
-def draw_comparison(comparison: Comparison, canvas: Canvas, *, brief: bool = False) -> list[Line]:
+def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool = False) -> list[Line]:
     """The effects and the differences as lines. `brief` has only the differences that lose or block something."""
     preset_rows = (
         [] if brief or comparison.deployed is None else list_preset_changes(comparison.deployed, comparison.network)
@@ -88,7 +88,7 @@ def draw_comparison(comparison: Comparison, canvas: Canvas, *, brief: bool = Fal
     return [*lines, *([] if brief else [()]), (("Everything else stays as it is.", "dim"),)]
 
 
-def list_preset_changes(before: Network, after: Network) -> list[Row]:
+def list_preset_changes(before: Network, after: Network) -> list[DifferenceRow]:
     """The settings that differ. Entries of lists are recognized by their names."""
     before = resolve_defaults(before)
     after = resolve_defaults(after, before)  # what a preset omits stays as it is
@@ -108,7 +108,7 @@ def _spell_out(network: Network) -> dict[str, Any]:
 
 def _compare_sections(
     before: dict[str, Any], after: dict[str, Any], path: YamlPath, owner: str, platform: str
-) -> Iterator[Row]:
+) -> Iterator[DifferenceRow]:
     for key in dict.fromkeys((*after, *before)):
         old, new, here = before.get(key), after.get(key), (*path, key)
         if old == new or (
@@ -118,14 +118,14 @@ def _compare_sections(
         if _has_named_entries(old) and _has_named_entries(new):
             yield from _compare_entries(old or [], new or [], here, owner, platform)
         elif not path and (old is None or new is None) and {} in (old, new):
-            yield Row("~", key, "off → on" if old is None else "on → off")
+            yield DifferenceRow("~", key, "off → on" if old is None else "on → off")
         elif isinstance(old or {}, dict) and isinstance(new or {}, dict) and isinstance(old or new, dict):
             yield from _compare_sections(old or {}, new or {}, here, owner, platform)
         else:
             old_text, new_text = (_show_value(value, here, platform) for value in (old, new))
             if old_text != new_text:
                 subject = f"{owner}: {key}" if owner else ".".join(map(str, here))
-                yield Row("~", subject, f"{old_text} → {new_text}")
+                yield DifferenceRow("~", subject, f"{old_text} → {new_text}")
 
 
 def _has_named_entries(value: Any) -> bool:
@@ -134,7 +134,9 @@ def _has_named_entries(value: Any) -> bool:
     )
 
 
-def _compare_entries(before: list[Any], after: list[Any], path: YamlPath, owner: str, platform: str) -> Iterator[Row]:
+def _compare_entries(
+    before: list[Any], after: list[Any], path: YamlPath, owner: str, platform: str
+) -> Iterator[DifferenceRow]:
     old_entries, new_entries = ({entry["name"]: entry for entry in entries} for entries in (before, after))
     noun = tables.ListTable(path).noun
     for name in dict.fromkeys((*new_entries, *old_entries)):
@@ -143,7 +145,7 @@ def _compare_entries(before: list[Any], after: list[Any], path: YamlPath, owner:
             continue
         home = owner or (new_entries.get(name) or old_entries[name]).get("cluster")
         is_new = name in new_entries
-        yield Row(
+        yield DifferenceRow(
             "+" if is_new else "-",
             f"{noun} {name}",
             ("new" if is_new else "removed") + (f" {'in' if is_new else 'from'} {home}" if home else ""),
@@ -158,7 +160,7 @@ def _show_value(value: Any, path: YamlPath, platform: str) -> str:
     return field.show(field.default if value is None else value) or "not set"
 
 
-def list_cluster_changes(comparison: Comparison) -> list[Row]:
+def list_cluster_changes(comparison: PresetComparison) -> list[DifferenceRow]:
     """One row for each organization or gateway and each kind of change. Losses come first."""
     steps = {**_index_steps(comparison.deployed), **_index_steps(comparison.network)}
     # steps that depend on the history of the network are in neither plan; their ids begin with their namespace
@@ -170,7 +172,7 @@ def list_cluster_changes(comparison: Comparison) -> list[Row]:
         step = steps.get(change.step)
         if change.group == "refuse":
             rows.append(
-                Row(
+                DifferenceRow(
                     "-" if change.needs else "✗",
                     change.needs or change.step,
                     f"{change.cause}. {change.remedy}".strip(),
@@ -188,9 +190,9 @@ def list_cluster_changes(comparison: Comparison) -> list[Row]:
     for (sign, owner, verb), members in sorted(groups.items(), key=lambda item: "-+~".index(item[0][0])):
         names = _name_members(members)
         loss = "; deletes the volumes, keys and ledger data" if any(change.needs for _, change in members) else ""
-        rows.append(Row(sign, owner, f"{verb} {few(names, 4)}{loss}"))
+        rows.append(DifferenceRow(sign, owner, f"{verb} {few(names, 4)}{loss}"))
     if changes and not rows:
-        return [Row("~", "clusters", "exchange public certificates and addresses")]
+        return [DifferenceRow("~", "clusters", "exchange public certificates and addresses")]
     return rows
 
 

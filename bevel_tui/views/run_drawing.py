@@ -7,7 +7,16 @@ from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.checks import find_links
-from bevel_tui.views.drawing import PLANNED, ClusterBox, Drawing, Node, OrganizationBox, Phase, find_worst, name_role
+from bevel_tui.views.drawing import (
+    PLANNED,
+    ClusterBox,
+    Drawing,
+    DrawnNode,
+    OrganizationBox,
+    Phase,
+    find_worst,
+    name_role,
+)
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.run_parts import BAD, DONE, ClusterView, StepView
 from bevel_tui.views.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, Topic, assign_topics, order_titles
@@ -55,7 +64,9 @@ def _describe_cluster(
         if organization.name is not None:
             steps = list(organization.steps.values())
             nodes = tuple(
-                Node(name_role(s.label, organization.name), "failed" if s.id in failed_steps else _judge_node(view, s))
+                DrawnNode(
+                    name_role(s.label, organization.name), "failed" if s.id in failed_steps else _judge_node(view, s)
+                )
                 for s in steps
                 if s.is_node
             )
@@ -72,7 +83,7 @@ def _describe_cluster(
 
 
 def _describe_topic(view: RunView, cluster: ClusterView, title: str, steps: Sequence[StepView], state: str) -> Phase:
-    nodes = tuple(Node(title, _judge_node(view, step)) for step in steps if step.is_node)
+    nodes = tuple(DrawnNode(title, _judge_node(view, step)) for step in steps if step.is_node)
     done = sum(_judge_step(view, step) in DONE for step in steps)
     if view.command == "destroy":
         return Phase(title, state, "removed" if state == "ok" else f"{done} of {len(steps)} removed", nodes)

@@ -26,7 +26,7 @@ _LOUDEST = ("failed", "timed-out", "running", "planned", "cancelled", "skipped",
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class OutlineRow:
     """One row. `key` never changes during a run. `open` is None if the row has no children."""
 
     key: str
@@ -39,7 +39,7 @@ class Row:
     resource: ResourceView | None = None
 
 
-def outline(view: RunView, shut: Collection[str], opened: Collection[str], pattern: str = "") -> list[Row]:
+def outline(view: RunView, shut: Collection[str], opened: Collection[str], pattern: str = "") -> list[OutlineRow]:
     """The visible rows in the plan's order. `shut` and `opened` are the keys that the user closed or opened.
 
     By default, clusters and organizations are open, and steps that run or have failed. With a `pattern`, the rows that
@@ -47,14 +47,14 @@ def outline(view: RunView, shut: Collection[str], opened: Collection[str], patte
     """
     if not pattern:
         return list(_outline_rows(view, shut, opened))
-    kept_rows: list[Row] = []
+    kept_rows: list[OutlineRow] = []
     for row in reversed(list(_outline_rows(view, (), {f"s/{step}" for step in view.steps}))):
         if is_match(_row_words(row), pattern) or (kept_rows and row.depth < kept_rows[-1].depth):
             kept_rows.append(row)
     return kept_rows[::-1]
 
 
-def _row_words(row: Row) -> str:
+def _row_words(row: OutlineRow) -> str:
     if row.resource is not None:
         return f"{row.resource.kind} {row.resource.name} {row.resource.state}"
     if row.step is not None:
@@ -62,11 +62,11 @@ def _row_words(row: Row) -> str:
     return str(row.organization.name) if row.organization is not None else row.cluster.name
 
 
-def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str]) -> Iterator[Row]:
+def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str]) -> Iterator[OutlineRow]:
     for cluster in view.clusters.values():
         key = f"c/{cluster.name}"
         is_open = key not in shut
-        yield Row(key, "cluster", 0, is_open if cluster.organizations else None, cluster)
+        yield OutlineRow(key, "cluster", 0, is_open if cluster.organizations else None, cluster)
         if not is_open:
             continue
         for organization in cluster.organizations.values():
@@ -74,7 +74,7 @@ def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str])
             if organization.name is not None:
                 key = f"o/{cluster.name}/{organization.name}"
                 is_open = key not in shut
-                yield Row(key, "organization", 1, is_open, cluster, organization)
+                yield OutlineRow(key, "organization", 1, is_open, cluster, organization)
                 if not is_open:
                     continue
                 depth = 2
@@ -84,11 +84,11 @@ def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str])
                 is_open = below and (
                     key in opened or (key not in shut and (step.state == "running" or step.state in BAD))
                 )
-                yield Row(key, "step", depth, is_open if below else None, cluster, organization, step)
+                yield OutlineRow(key, "step", depth, is_open if below else None, cluster, organization, step)
                 if is_open:
                     for _, resource in sorted(step.resources.items(), key=lambda item: str(item[0])):
                         name = f"r/{step.id}/{resource.kind}/{resource.namespace}/{resource.name}"
-                        yield Row(name, "resource", depth + 1, None, cluster, organization, step, resource)
+                        yield OutlineRow(name, "resource", depth + 1, None, cluster, organization, step, resource)
 
 
 def urgent(view: RunView) -> str | None:
@@ -109,7 +109,7 @@ def urgent(view: RunView) -> str | None:
     return f"s/{running[-1].id}" if running else None
 
 
-def draw(row: Row, now: float, canvas: Canvas) -> Line:
+def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
     """The line for a row, in the canvas's width."""
     mark = " " if row.open is None else ("▾" if row.open else "▸") if canvas.unicode else ("-" if row.open else "+")
     lead: list[Span | str] = [" " * (2 * row.depth), (f"{mark} ", "dim")]

@@ -2,7 +2,7 @@
 
 Failures during a deployment do not count, because the network is incomplete. Older failures do not count either,
 because the deployment may have resolved them. A failure from before its pod became ready does not count either.
-`Answers` returns these results as skipped until the checks run again.
+`CheckAnswers` returns these results as skipped until the checks run again.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ _DEPLOYING = "A deployment is in progress, so some addresses may not be reachabl
 _OUTDATED = "The pod became ready after this check. Run the checks again."
 
 
-class Answers:
+class CheckAnswers:
     """Results of checks by network and cluster.
 
     Each round has its start time, and each network the last time when a deployment was running. `clock` returns the

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connect_clusters import simulation_of
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.node_answers import NodeAnswers, ask_nodes
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.dns.addresses import locate_endpoints
@@ -32,7 +32,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerFigures, Snapshot
 from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
-from bevel_tui.watch.check_answers import Answers
+from bevel_tui.watch.check_answers import CheckAnswers
 from bevel_tui.watch.planned_objects import read_past
 
 if TYPE_CHECKING:
@@ -94,7 +94,7 @@ def _read_number(facts: dict[str, str], *names: str) -> int | None:
 class Watched(Protocol):
     """The clusters that are checked, and the place for the results."""
 
-    checks: Answers
+    checks: CheckAnswers
     ledgers: dict[str, tuple[LedgerFigures, ...]]
     nodes: dict[str, NodeAnswers]
 
@@ -275,8 +275,8 @@ def _add_unchanged_time(
     return tuple(result)
 
 
-async def _open_access(feed: Feed, cluster: str) -> Access:
+async def _open_access(feed: Feed, cluster: str) -> ConnectedCluster:
     if feed.client is None:
         raise ApiError(0, "Unreachable", "the connection to the cluster was lost")
     kubeconfig = Path(feed.way.kubeconfig) if feed.way.kubeconfig else None
-    return Access(cluster, feed.context, kubeconfig, feed.client, await simulation_of(feed.client))
+    return ConnectedCluster(cluster, feed.context, kubeconfig, feed.client, await simulation_of(feed.client))

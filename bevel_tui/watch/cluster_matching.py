@@ -13,14 +13,14 @@ from typing import NamedTuple, Protocol, TypeVar
 from bevel_tui.records.snapshot import Access
 
 
-class Way(NamedTuple):
+class ContextChoice(NamedTuple):
     """A context of a kubeconfig. `kubeconfig` is an absolute path; None: the files of $KUBECONFIG."""
 
     context: str
     kubeconfig: str | None = None
 
     @classmethod
-    def to(cls, context: str, kubeconfig: str | None) -> Way:
+    def to(cls, context: str, kubeconfig: str | None) -> ContextChoice:
         """Return the same way for the same file, whether it is named or the default."""
         from bevel_tui.kube.contexts import kubeconfig_paths
 
@@ -37,7 +37,7 @@ class ObservedCluster(Protocol):
     read.
     """
 
-    way: Way
+    way: ContextChoice
     access: Access
     roles: dict[str, str]
     limits: int
@@ -47,7 +47,7 @@ Seen = TypeVar("Seen", bound=ObservedCluster)
 
 
 def match_clusters(
-    network: str, ways: Mapping[str, Way], clusters: Sequence[Seen], *, certain: bool
+    network: str, ways: Mapping[str, ContextChoice], clusters: Sequence[Seen], *, certain: bool
 ) -> dict[str, Seen]:
     """Return the observed clusters of a network by their names in it.
 
@@ -74,9 +74,9 @@ def match_clusters(
     return result
 
 
-def snapshot_names(networks: Iterable[Mapping[str, Seen]], clusters: Sequence[Seen]) -> dict[Way, str]:
+def snapshot_names(networks: Iterable[Mapping[str, Seen]], clusters: Sequence[Seen]) -> dict[ContextChoice, str]:
     """Return a unique name for each way: the name in the first network that uses it, else its context."""
-    names: dict[Way, str] = {}
+    names: dict[ContextChoice, str] = {}
     for roles in networks:
         for name, cluster in roles.items():
             if cluster.way not in names and name not in names.values():

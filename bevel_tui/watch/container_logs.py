@@ -26,7 +26,7 @@ async def read_tail(client: KubeClient, pod: Object, container: str, *, previous
     return select_tail(lines)
 
 
-class Logs:
+class ContainerLogs:
     """Last log lines of containers that failed, read once per restart. Lines of deleted pods are kept for a while."""
 
     def __init__(self) -> None:

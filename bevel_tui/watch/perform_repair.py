@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_some
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.node_control import delete_pods
 from bevel_tui.clusters.node_stops import NodeStops
@@ -44,7 +44,7 @@ async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> A
         raise BevelError(Code.USAGE, f"{action.kind} is a run, not a change to a single object.")
     own_kubeconfig = action.kubeconfig or kubeconfig
     client = await connect(action.context, own_kubeconfig)
-    access = Access(action.cluster, action.context, Path(own_kubeconfig) if own_kubeconfig else None, client)
+    access = ConnectedCluster(action.cluster, action.context, Path(own_kubeconfig) if own_kubeconfig else None, client)
     readers: Readers = {RevisionObjects: lambda asked: installed_objects(client, asked.namespace, asked.secret)}
     try:
         async with _take_turn(action, access, kubeconfig):
@@ -59,7 +59,7 @@ async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> A
 
 
 @contextlib.asynccontextmanager
-async def _take_turn(action: Action, access: Access, kubeconfig: str | None) -> AsyncIterator[None]:
+async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str | None) -> AsyncIterator[None]:
     """Context in which the action's node may restart. Raises ProblemError if the ledger cannot spare it now."""
     network = None
     if action.node and action.network:
@@ -86,12 +86,12 @@ async def _take_turn(action: Action, access: Access, kubeconfig: str | None) -> 
         yield
 
 
-async def _restart_pod(access: Access, action: Action, proposal: RepairProposal) -> ActionDone:
+async def _restart_pod(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
     await delete_pods(access, proposal.objects)
     return ActionDone(ok=True, message=f"Pod {action.name} was deleted; its controller will create a new one.")
 
 
-async def _rerun_job(access: Access, action: Action, proposal: RepairProposal) -> ActionDone:
+async def _rerun_job(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
     try:
         await replace_job(
             access.client, ObjectRef("batch/v1", "Job", action.name, action.namespace), proposal.objects[0]
@@ -103,7 +103,7 @@ async def _rerun_job(access: Access, action: Action, proposal: RepairProposal) -
     return ActionDone(ok=True, message=f"Job {action.name} runs again.")
 
 
-async def _roll_back(access: Access, action: Action, proposal: RepairProposal) -> ActionDone:
+async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
     """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
     namespace, deployed = str(action.namespace), proposal.deployed_revision
     try:

@@ -12,7 +12,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, PlannedStep, object_key
+from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, SnapshotStep, object_key
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -131,7 +131,7 @@ def _make_key(ref: ObjectRef) -> str:
     return object_key(ref.kind, ref.namespace, ref.name)
 
 
-def _summarize_step(step: Step, passwords: Mapping[str, str]) -> PlannedStep | None:
+def _summarize_step(step: Step, passwords: Mapping[str, str]) -> SnapshotStep | None:
     """`passwords` are the Secrets that protect keys, by step. They count as products, because their loss is a loss of keys."""
     renders: tuple[str, ...] = ()
     produces: tuple[str, ...] = ()
@@ -152,7 +152,7 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> PlannedStep | N
     elif not isinstance(step, HandoffStep):
         return None
     corrections = list_missing_corrections(step, {}) if isinstance(step, ReleaseStep) and step.managed else ()
-    return PlannedStep(
+    return SnapshotStep(
         step.id,
         step.kind,
         cluster,

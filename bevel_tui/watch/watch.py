@@ -32,8 +32,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import get_mutable
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.watch.check_answers import Answers
-from bevel_tui.watch.cluster_matching import Way, match_clusters, snapshot_names
+from bevel_tui.watch.check_answers import CheckAnswers
+from bevel_tui.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
 from bevel_tui.watch.last_run import read_last_failure
 from bevel_tui.watch.planned_objects import build_network_facts, rename_clusters
 from bevel_tui.watch.watch_one_cluster import Connect, Feed
@@ -75,8 +75,8 @@ class Watching:
     def __init__(self, wanted: WatchScope) -> None:
         self.wanted = wanted
         #: one for each way to a cluster; several may lead to the same cluster
-        self.feeds: dict[Way, Feed] = {}
-        self.checks = Answers(time.monotonic)
+        self.feeds: dict[ContextChoice, Feed] = {}
+        self.checks = CheckAnswers(time.monotonic)
         #: figures from the checks by network and cluster, and the answers of the nodes by network
         self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
         self.nodes: dict[str, NodeAnswers] = {}
@@ -90,7 +90,7 @@ class Watching:
         self._inventories: dict[str, str] = {}
         #: the recorded state of each network
         self._founding: dict[str, dict[str, str]] = {}
-        self._tasks: dict[Way, asyncio.Task[None]] = {}
+        self._tasks: dict[ContextChoice, asyncio.Task[None]] = {}
         self._changed = asyncio.Event()
         self._probers: list[asyncio.Task[None]] = []
 
@@ -303,11 +303,11 @@ class Watching:
     # ------------------------------------------------------------ clusters and networks
 
     def _add_feed(self, context: str, kubeconfig: str | None) -> None:
-        way = Way.to(context, kubeconfig)
+        way = ContextChoice.to(context, kubeconfig)
         if way in self.feeds:
             return
         feed = Feed(way, self.wanted.connect, changed=self._changed.set, inventory=self._add_found_networks)
-        feed.own_kubeconfig = "" if way == Way.to(context, self.wanted.kubeconfig) else way.kubeconfig or ""
+        feed.own_kubeconfig = "" if way == ContextChoice.to(context, self.wanted.kubeconfig) else way.kubeconfig or ""
         self.feeds[way] = feed
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
 
@@ -369,7 +369,7 @@ class Watching:
     def _match_feeds(self, network: Network) -> dict[str, Feed]:
         """Return the observed clusters of a network by their names in it."""
         ways = {
-            cluster.name: Way.to(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
+            cluster.name: ContextChoice.to(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
             for cluster in network.clusters
         }
         return match_clusters(network.name, ways, tuple(self.feeds.values()), certain=self._is_from_preset(network))
@@ -393,7 +393,7 @@ class Watching:
     def _list_shown_feeds(self) -> tuple[Feed, ...]:
         """Return the clusters of the snapshot: those of networks, and those of the contexts that the user named."""
         used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
-        named_ways = {Way.to(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
+        named_ways = {ContextChoice.to(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
         return tuple(feed for way, feed in self.feeds.items() if id(feed) in used or way in named_ways)
 
     def _update_feeds(self) -> None:

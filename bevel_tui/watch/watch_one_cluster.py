@@ -29,7 +29,7 @@ from bevel_tui.watch.api_access import (
     wait_until_woken,
 )
 from bevel_tui.watch.changed_objects import find_changed_objects, has_manual_image
-from bevel_tui.watch.cluster_matching import Way
+from bevel_tui.watch.cluster_matching import ContextChoice
 from bevel_tui.watch.investigation import Evidence, investigate
 from bevel_tui.watch.watched_kinds import KINDS, WatchedKind, reduce_object, reduce_to_identity
 
@@ -54,7 +54,7 @@ class Feed:
 
     def __init__(
         self,
-        way: Way,
+        way: ContextChoice,
         connect: Connect,
         *,
         changed: Callable[[], None],
@@ -88,7 +88,7 @@ class Feed:
         self._tuples: dict[str, tuple[Object, ...]] = {}
         #: kinds that may not be read, with the namespace (None: the whole cluster) and the server's message
         self._refused: dict[WatchedKind, tuple[str | None, str]] = {}
-        self._logs = container_logs.Logs()
+        self._logs = container_logs.ContainerLogs()
         self._running = container_logs.RunningLogs()
         self._words: dict[str, str] = {}
         self._certificates: dict[str, tuple[CertificateFacts, ...]] = {}

@@ -13,7 +13,7 @@ from typing import NamedTuple, cast, get_args
 from bevel_tui.records.gateways import facts
 
 
-class About(NamedTuple):
+class ChoiceDescription(NamedTuple):
     """The title, description and requirements of a platform or gateway."""
 
     title: str
@@ -34,7 +34,9 @@ _DESCRIPTIONS = {
     "istio": ("A service mesh", ""),
     "none": ("One cluster, no outside access and no DNS", "none"),
 }
-GATEWAYS: Mapping[str, About] = {name: About(each.title, *_DESCRIPTIONS[name]) for name, each in facts.GATEWAYS.items()}
+GATEWAYS: Mapping[str, ChoiceDescription] = {
+    name: ChoiceDescription(each.title, *_DESCRIPTIONS[name]) for name, each in facts.GATEWAYS.items()
+}
 
 _EDITIONS = {"emissary": GATEWAYS["ambassador"].title, "edge-stack": "Ambassador Edge Stack"}
 

@@ -21,7 +21,7 @@ from bevel_tui.wizard.proposals import role_field
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class FieldGroup:
     """Fields under one heading. `index` is the position of their cluster or organization."""
 
     title: str
@@ -39,7 +39,7 @@ class Section:
     id: str
     title: str
     sentence: str
-    groups: Callable[[Draft], tuple[Group, ...]]
+    groups: Callable[[Draft], tuple[FieldGroup, ...]]
     roots: tuple[str, ...] = ()
 
 
@@ -53,10 +53,10 @@ def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
 # ---------------------------------------------------------------- clusters
 
 
-def clusters(draft: Draft) -> tuple[Group, ...]:
+def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
     """Name and storage of each selected cluster."""
     return tuple(
-        Group(
+        FieldGroup(
             str(draft.get(("clusters", i, "name"))),
             (
                 replace(field(("clusters", i, "name")), label="Name in the network"),
@@ -73,7 +73,7 @@ def clusters(draft: Draft) -> tuple[Group, ...]:
 # ---------------------------------------------------------------- platform
 
 
-def platform(draft: Draft) -> tuple[Group, ...]:
+def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     """The ledger and its settings."""
     kind = draft.platform
     record = record_of(kind)
@@ -81,7 +81,7 @@ def platform(draft: Draft) -> tuple[Group, ...]:
     names.sort(key=lambda name: name not in record.main_settings)
     settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
     settings.sort(key=lambda setting: (setting.advanced, bool(setting.question)))
-    return (Group("", (field(("platform", "type")), field(("name",)), *settings)),)
+    return (FieldGroup("", (field(("platform", "type")), field(("name",)), *settings)),)
 
 
 def _settings_of(kind: str) -> list[str]:
@@ -95,7 +95,7 @@ def _settings_of(kind: str) -> list[str]:
 # ---------------------------------------------------------------- gateway
 
 
-def gateway(draft: Draft) -> tuple[Group, ...]:
+def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
     """The gateway, and its settings for each cluster."""
     kind = draft.gateway
     first = [field(("gateway", "type"))]
@@ -114,7 +114,7 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
         first.append(field(("dns", "service"), advanced=True))
     if kind != "none":
         first += _ask_who_reaches(draft)
-    groups = [Group("", tuple(first))]
+    groups = [FieldGroup("", tuple(first))]
     for i, cluster in enumerate(draft.clusters):
         cluster_fields: list[Field] = []
         if kind != "none":
@@ -129,7 +129,7 @@ def gateway(draft: Draft) -> tuple[Group, ...]:
             cluster_fields.append(field(("clusters", i, "public_ip")))
         if cluster_fields:
             title = f"Cluster {draft.get(('clusters', i, 'name'))}"
-            groups.append(Group(title, tuple(cluster_fields), f"context {cluster['context']}", i))
+            groups.append(FieldGroup(title, tuple(cluster_fields), f"context {cluster['context']}", i))
     return tuple(groups)
 
 
@@ -156,24 +156,24 @@ def _gateway_switch(index: int) -> Field:
 # ---------------------------------------------------------------- organizations
 
 
-def organizations(draft: Draft) -> tuple[Group, ...]:
+def organizations(draft: Draft) -> tuple[FieldGroup, ...]:
     """The organizations with their nodes, then the entries of the platform's other tables."""
     return tuple(
         entry(draft, root) for table in tables.list_tables(draft) for root in tables.list_entries(draft, table)
     )
 
 
-def entry(draft: Draft, root: YamlPath) -> Group:
+def entry(draft: Draft, root: YamlPath) -> FieldGroup:
     """The questions about one row of a table."""
     if root[:-1] == tables.ORGANIZATIONS.path:
         return organization(draft, int(root[-1]))
     note = tables.ListTable(root[:-1]).noun
     if root[0] == "organizations":
         note += f" of {tables.name_entry(draft, root[:2])}"
-    return Group(tables.name_entry(draft, root) or note, tables.list_fields(root), note)
+    return FieldGroup(tables.name_entry(draft, root) or note, tables.list_fields(root), note)
 
 
-def organization(draft: Draft, index: int) -> Group:
+def organization(draft: Draft, index: int) -> FieldGroup:
     """The questions about one organization."""
     root: YamlPath = ("organizations", index)
     cluster_field = field((*root, "cluster"))
@@ -181,7 +181,7 @@ def organization(draft: Draft, index: int) -> Group:
     roles = role_field(draft.platform)
     nodes = [field((*root, roles, key), advanced=key not in _COUNTED) for key in _role_keys(roles)]
     advanced_fields = [field((*root, key), advanced=True) for key in ("subject", "namespace", "managed", "state")]
-    return Group(
+    return FieldGroup(
         str(draft.get((*root, "name"))),
         (
             field((*root, "name")),
@@ -213,9 +213,9 @@ def counted(draft: Draft) -> tuple[str, ...]:
 # ---------------------------------------------------------------- DNS, secrets, images, charts
 
 
-def services(draft: Draft) -> tuple[Group, ...]:
+def services(draft: Draft) -> tuple[FieldGroup, ...]:
     """DNS records, keys, images and charts."""
-    groups: list[Group] = []
+    groups: list[FieldGroup] = []
     if draft.gateway != "none" and not draft.by_address and not draft.has_address_names:
         names = [field(("dns", "mode"))]
         if "rfc2136" in draft.dns_modes():
@@ -226,7 +226,7 @@ def services(draft: Draft) -> tuple[Group, ...]:
             for i in range(len(draft.clusters)):
                 cluster_mode = field(("clusters", i, "dns"), advanced=True)
                 names.append(replace(cluster_mode, label=f"DNS of {draft.get(('clusters', i, 'name'))}"))
-        groups.append(Group("", tuple(names)))
+        groups.append(FieldGroup("", tuple(names)))
     keys = [_new_switch("keys", "Keys")]
     if draft.get((SWITCH, "keys")) == "vault":
         keys += [field(("vault", key)) for key in ("address", "token")]
@@ -245,12 +245,12 @@ def services(draft: Draft) -> tuple[Group, ...]:
         if chosen != "default":
             charts.append(field(("charts", key, chosen)))
     groups += [
-        Group("", (field(("pods", "size")),)),
-        Group("", tuple(keys)),
-        Group("", tuple(images)),
+        FieldGroup("", (field(("pods", "size")),)),
+        FieldGroup("", tuple(keys)),
+        FieldGroup("", tuple(images)),
         *_monitoring(draft),
-        Group("", tuple(charts)),
-        Group(
+        FieldGroup("", tuple(charts)),
+        FieldGroup(
             "Checks and placement",
             (
                 replace(field(("probe", "pods"), advanced=True), label="Check from pods"),
@@ -262,7 +262,7 @@ def services(draft: Draft) -> tuple[Group, ...]:
     return tuple(groups)
 
 
-def _monitoring(draft: Draft) -> tuple[Group, ...]:
+def _monitoring(draft: Draft) -> tuple[FieldGroup, ...]:
     """The question about Prometheus, for ledgers whose nodes publish metrics."""
     charts = record_of(draft.platform).planner().behaviours
     if not any(chart.endswith("monitoring") for chart in charts):
@@ -270,10 +270,10 @@ def _monitoring(draft: Draft) -> tuple[Group, ...]:
     fields = [_new_switch("monitoring", "Prometheus")]
     if draft.get((SWITCH, "monitoring")) == "prometheus":
         fields.append(replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus"))
-    return (Group("", tuple(fields)),)
+    return (FieldGroup("", tuple(fields)),)
 
 
-def nothing(_draft: Draft) -> tuple[Group, ...]:
+def nothing(_draft: Draft) -> tuple[FieldGroup, ...]:
     """The review asks nothing."""
     return ()
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.platforms.common.adoption_records import InstalledRelease, Place
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease
 from bevel_tui.platforms.fabric.adoption import describe, shared
 from tests.adopt.fabric import Readme, vault
 from tests.adopt.installing import person
@@ -77,12 +77,12 @@ def node(name: str, kind: str, organization: str, **more: Any) -> InstalledRelea
     return InstalledRelease(name=name, chart=f"fabric-{kind}node", values={**values, **more})
 
 
-def playbooks() -> list[Place]:
+def playbooks() -> list[AdoptedNamespace]:
     """Names that users chose in a network.yaml."""
     channels = [{"name": "Trade", "participants": ["manufacturer", "store"]}]
     join = {"peer": {"name": "store-peer", "channelName": "Trade"}}
     return [
-        Place(
+        AdoptedNamespace(
             cluster="west",
             namespace="retail",
             releases=[
@@ -93,7 +93,7 @@ def playbooks() -> list[Place]:
             ],
             config_maps={"store-peer-orderer-tls-cacert": {"cacert": "  A\n  B\n"}},
         ),
-        Place(
+        AdoptedNamespace(
             cluster="east",
             namespace="manufacturer-net",
             releases=[

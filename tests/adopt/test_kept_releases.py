@@ -13,7 +13,7 @@ import pytest
 
 from bevel_tui.deploy.decide.adopted_release_values import decide_kept_release, with_values
 from bevel_tui.deploy.decide.step_actions import _is_done_without
-from bevel_tui.helm.running_values import Running
+from bevel_tui.helm.running_values import RevisionValues
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
@@ -50,7 +50,7 @@ def test_only_decided_values_change() -> None:
     plan = build(network("besu-one-cluster", "existing"))
     step = next(step for step in plan.steps if isinstance(step, ReleaseStep) and step.chart == "besu-node")
     own = {"image": {"besu": {"repository": "registry.corp/besu"}}, "node": {"besu": {"account": {"password": "mine"}}}}
-    running = Running(
+    running = RevisionValues(
         name="node",
         namespace="a",
         chart="besu-node",

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.adopt.read_releases import ClusterContents, Source, read_clusters
+from bevel_tui.adopt.read_releases import ClusterContents, ContextSource, read_clusters
 from bevel_tui.adopt.releases_to_networks import Adopted, describe
 from bevel_tui.cli.adopt import report_adoption
 from bevel_tui.kube.client import ApiError
@@ -21,7 +21,7 @@ from bevel_tui.network.rules import problems
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.platforms.common.adoption_records import InstalledRelease, Place, given_names, natural_key
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, given_names, natural_key
 from bevel_tui.platforms.ethereum.adoption import validators_in
 from bevel_tui.platforms.ethereum.simulated.programs import extra_data
 from bevel_tui.records.errors import BevelError
@@ -29,10 +29,12 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.survey import FoundGateway
 
 
-def besu(namespace: str, chain: int, *nodes: str, copied: bool = False, cluster: str = "east", **proxy: Any) -> Place:
+def besu(
+    namespace: str, chain: int, *nodes: str, copied: bool = False, cluster: str = "east", **proxy: Any
+) -> AdoptedNamespace:
     genesis = json.dumps({"config": {"chainId": chain, "qbft": {"blockperiodseconds": 5}}})
     values = {"global": {"vault": {"type": "kubernetes"}, "proxy": proxy}}
-    return Place(
+    return AdoptedNamespace(
         cluster=cluster,
         namespace=namespace,
         releases=[
@@ -43,7 +45,7 @@ def besu(namespace: str, chain: int, *nodes: str, copied: bool = False, cluster:
     )
 
 
-def found(*places: Place, context: str = "east", **more: Any) -> ClusterContents:
+def found(*places: AdoptedNamespace, context: str = "east", **more: Any) -> ClusterContents:
     return ClusterContents(context=context, places={"besu": places} if places else {}, **{"gateways": (), **more})
 
 
@@ -74,7 +76,9 @@ def test_a_copied_genesis_asks_for_the_founders_context() -> None:
 
 
 def test_without_the_genesis_its_context_is_asked_for() -> None:
-    place = Place(cluster="east", namespace="a-subs", releases=[InstalledRelease(name="a", chart="substrate-node")])
+    place = AdoptedNamespace(
+        cluster="east", namespace="a-subs", releases=[InstalledRelease(name="a", chart="substrate-node")]
+    )
     cluster = ClusterContents(context="east", places={"substrate": [place]}, gateways=())
     assert "no substrate-genesis release in east/a-subs" in refused(cluster).message
 
@@ -235,7 +239,7 @@ def test_networks_with_earlier_charts_are_refused_by_their_cause(
     for name, chart in releases.items():
         chart_name, version = chart.split()
         installed.append(InstalledRelease(name=name, chart=chart_name, chart_version=version))
-    place = Place(cluster="east", namespace="mill-ns", releases=installed)
+    place = AdoptedNamespace(cluster="east", namespace="mill-ns", releases=installed)
     error = refused(ClusterContents(context="east", places={kind: [place]}, gateways=()))
     assert cause in error.message
     assert "bevel-tui status --context east" in error.remedy
@@ -256,7 +260,7 @@ def record(kind: str, name: str, version: int, status: str) -> dict[str, Any]:
 
 async def test_clusters_of_one_context_name_keep_their_kubeconfig() -> None:
     place = besu("one-bes", 1, "validator-1", cluster="west")
-    cluster = found(place, context="west", source=Source("/home/user/west.yaml", "default"))
+    cluster = found(place, context="west", source=ContextSource("/home/user/west.yaml", "default"))
     (described,) = describe([cluster]).network.clusters
     assert (described.name, described.context, described.kubeconfig) == ("west", "default", "/home/user/west.yaml")
 

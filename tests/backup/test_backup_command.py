@@ -14,7 +14,7 @@ from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.deploy.commands import bevel_tui
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
@@ -37,13 +37,13 @@ async def running(tmp_path_factory: pytest.TempPathFactory):
         yield running
 
 
-async def deploy(running: Running, network=NETWORK) -> None:
+async def deploy(running: RunningSandbox, network=NETWORK) -> None:
     options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
     last = [event async for event in api.deploy(network, options)][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
-async def backup(running: Running, folder: Path) -> tuple[int, str, str]:
+async def backup(running: RunningSandbox, folder: Path) -> tuple[int, str, str]:
     options = ("--to", str(KEY.to_public()), "-o", str(folder))
     return await bevel_tui(running, "backup", "--preset", "besu-two-clusters", *options)
 
@@ -54,7 +54,9 @@ def saved(folder: Path) -> dict[str, set[str]]:
     return {name: {obj["metadata"]["name"] for obj in one.objects} for name, one in backups.items()}
 
 
-async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(running: Running, tmp_path: Path) -> None:
+async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(
+    running: RunningSandbox, tmp_path: Path
+) -> None:
     folder = tmp_path / "backups"
     assert (await backup(running, folder))[0] == 0
     first = saved(folder)
@@ -74,7 +76,7 @@ async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(runni
         assert restored is not None and key is not None and restored["data"] == key["data"]
 
 
-async def test_a_lost_organization_comes_back_into_a_changed_network(running: Running, tmp_path: Path) -> None:
+async def test_a_lost_organization_comes_back_into_a_changed_network(running: RunningSandbox, tmp_path: Path) -> None:
     """Meanwhile, its backup is missing, and the records of the network are newer than its last one."""
     await backup(running, tmp_path / "old")
     grown = NETWORK.model_dump(by_alias=True, exclude_unset=True)

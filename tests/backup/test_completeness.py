@@ -10,7 +10,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.backup.decide.completeness import describe_gaps, missing_objects, produced_objects
 from bevel_tui.backup.decide.completeness import plan_steps as steps_of
-from bevel_tui.backup.encrypted_backup_file import Backup, Volume
+from bevel_tui.backup.encrypted_backup_file import Backup, SavedVolume
 
 
 def backup_of(network: Any, organization: str, *without: str, volumes: tuple[str, ...] = ()) -> Backup:
@@ -24,7 +24,7 @@ def backup_of(network: Any, organization: str, *without: str, volumes: tuple[str
         for produced in produced_objects(steps_of(network, organization))
         if produced.ref.name not in without
     ]
-    claims = [Volume(release=release, claim={}) for release in volumes]
+    claims = [SavedVolume(release=release, claim={}) for release in volumes]
     where = {"cluster": network.clusters[0].name, "context": "east", "taken": "2027-03-01T00:00:00Z"}
     return Backup(
         network=network.name, organization=organization, objects=tuple(objects), volumes=tuple(claims), **where

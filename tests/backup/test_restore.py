@@ -14,7 +14,7 @@ from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 
 pytestmark = pytest.mark.sandbox
 
@@ -23,13 +23,13 @@ CONTEXT = NETWORK.clusters[0].context
 SPACE = "supplychain-bes"
 
 
-async def deploy(running: Running) -> None:
+async def deploy(running: RunningSandbox) -> None:
     options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
     last = [event async for event in api.deploy(NETWORK, options)][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
-async def data(running: Running, kind: str, name: str) -> object:
+async def data(running: RunningSandbox, kind: str, name: str) -> object:
     async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
         found = await client.get(ObjectRef("v1", kind, name, SPACE))
     assert found is not None, name

@@ -12,9 +12,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bevel_tui.backup.decide.restore_conflicts import Identity, contradicts, is_of_controller
+from bevel_tui.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, is_of_controller
 
-IDENTITY = Identity(genesis=("net-genesis",), private={"node-keys": ("nodekey",)})
+IDENTITY = OrganizationIdentity(genesis=("net-genesis",), private={"node-keys": ("nodekey",)})
 
 
 def secret(name: str, **data: str | bytes) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from bevel_tui import api
-from bevel_tui.backup.encrypted_backup_file import Backup, Volume, write_new
+from bevel_tui.backup.encrypted_backup_file import Backup, SavedVolume, write_new
 from bevel_tui.backup.key_files import unlock_key_file
 from bevel_tui.cli import cli
 from bevel_tui.records.errors import BevelError, Code
@@ -116,7 +116,7 @@ def test_backups_of_every_released_format_open_whole(version: str) -> None:
         header |= {"volumes": [volume], "vault": {"ca": {"key": "PEM"}}}
     document = {"apiVersion": "v1", "kind": "List", "backup": header, "items": [SECRET]}
     opened = api.unseal_backup(pyrage.encrypt(json.dumps(document).encode(), [mine.to_public()]), [str(mine).encode()])
-    more = {"volumes": (Volume(**volume),), "vault": {"ca": {"key": "PEM"}}} if version == "v2" else {}
+    more = {"volumes": (SavedVolume(**volume),), "vault": {"ca": {"key": "PEM"}}} if version == "v2" else {}
     assert opened == replace(BACKUP, **more)
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.backup.decide.storage_classes import settings_for
-from bevel_tui.backup.encrypted_backup_file import Volume
+from bevel_tui.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.records.network import Storage
 
@@ -50,16 +50,18 @@ CLASSES = [
 def test_a_copied_volume_gets_the_storage_of_the_new_cluster(
     storage: Storage, chosen: str | None, expected: tuple[str, Any]
 ) -> None:
-    found = settings_for(Volume(release="ca", claim=CLAIM, storage_class=LOST), storage, CLASSES, chosen)
+    found = settings_for(SavedVolume(release="ca", claim=CLAIM, storage_class=LOST), storage, CLASSES, chosen)
     assert found is not None and (found["provisioner"], found.get("parameters")) == expected
     assert "allowedTopologies" not in found and found["reclaimPolicy"] == "Retain"
 
 
 def test_a_volume_from_a_snapshot_needs_its_driver() -> None:
-    volume = Volume(release="ca", claim=CLAIM, storage_class=LOST, snapshot={"driver": "ebs.csi.aws.com"})
+    volume = SavedVolume(release="ca", claim=CLAIM, storage_class=LOST, snapshot={"driver": "ebs.csi.aws.com"})
     found = settings_for(volume, Storage(), CLASSES, None)
     assert found is not None and found["provisioner"] == "ebs.csi.aws.com" and "parameters" not in found
 
 
 def test_a_cluster_without_a_suitable_class_is_reported() -> None:
-    assert settings_for(Volume(release="ca", claim=CLAIM, storage_class=LOST), Storage(), CLASSES[2:], None) is None
+    assert (
+        settings_for(SavedVolume(release="ca", claim=CLAIM, storage_class=LOST), Storage(), CLASSES[2:], None) is None
+    )

@@ -25,7 +25,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.backup.snapshot_controller import VERSION, SnapshotController
 from tests.deploy.commands import bevel_tui
 from tests.deploy.raft_logs import log_leadership
@@ -41,28 +41,28 @@ PUBLIC, PRIVATE = [str(KEY.to_public())], [str(KEY).encode()]
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Running]:
+async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[RunningSandbox]:
     async with cluster(tmp_path_factory.mktemp("sandbox")) as running:
         await deploy(running)
         yield running
 
 
-def cluster(folder: Path) -> AbstractAsyncContextManager[Running]:
+def cluster(folder: Path) -> AbstractAsyncContextManager[RunningSandbox]:
     return serve([ClusterSpec(CONTEXT)], speed=50, state_dir=folder, domains=DOMAINS)
 
 
-async def events(running: Running) -> list[object]:
+async def events(running: RunningSandbox) -> list[object]:
     options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
     return [event async for event in api.deploy(NETWORK, options)]
 
 
-async def deploy(running: Running) -> None:
+async def deploy(running: RunningSandbox) -> None:
     last = (await events(running))[-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last.error
 
 
 async def save(
-    running: Running, folder: Path, *releases: str, method: Literal["copy", "snapshot"] = "copy"
+    running: RunningSandbox, folder: Path, *releases: str, method: Literal["copy", "snapshot"] = "copy"
 ) -> tuple[Backup, list[str]]:
     said: list[str] = []
     kubeconfig = str(running.kubeconfig)
@@ -75,7 +75,9 @@ async def save(
     return api.unseal_backup(sealed, PRIVATE), said
 
 
-async def test_volumes_come_back_in_an_empty_cluster_with_other_storage(running: Running, tmp_path: Path) -> None:
+async def test_volumes_come_back_in_an_empty_cluster_with_other_storage(
+    running: RunningSandbox, tmp_path: Path
+) -> None:
     backup, _ = await save(running, tmp_path)
     assert {f"ca-server-db-pvc-{CA}-0"} <= {volume.name for volume in backup.volumes}
     backup = replace(backup, volumes=tuple(replace(volume, storage_class=EKS) for volume in backup.volumes))
@@ -114,7 +116,7 @@ EKS = {
 }
 
 
-async def refused_without_its_files(empty: Running, backup: Backup, folder: Path) -> None:
+async def refused_without_its_files(empty: RunningSandbox, backup: Backup, folder: Path) -> None:
     """A restore that has only the main file of a backup creates nothing."""
     folder.mkdir()
     (folder / "main.age").write_bytes(api.seal_backup(backup, PUBLIC))
@@ -125,7 +127,7 @@ async def refused_without_its_files(empty: Running, backup: Backup, folder: Path
         assert await client.get(ObjectRef("v1", "Namespace", SPACE)) is None
 
 
-async def killed_restore(empty: Running, backup: Backup) -> None:
+async def killed_restore(empty: RunningSandbox, backup: Backup) -> None:
     """The Job of a restore that was killed holds the volumes."""
     job = volume_pod.build_job(
         "left", NETWORK.clusters[0].name, SPACE, NETWORK, [volume.name for volume in backup.volumes], {}
@@ -134,7 +136,7 @@ async def killed_restore(empty: Running, backup: Backup) -> None:
         await client.create(job)
 
 
-async def interrupted_restore(empty: Running, backup: Backup, folder: Path) -> None:
+async def interrupted_restore(empty: RunningSandbox, backup: Backup, folder: Path) -> None:
     """A restore that ends before the first volume is complete; a deployment is refused then."""
     told: list[str] = []
     filling = asyncio.create_task(
@@ -151,7 +153,7 @@ def contents(backup: Backup, folder: Path) -> dict[str, bytes]:
     return {volume.name: pyrage.decrypt((folder / volume.file).read_bytes(), [KEY]) for volume in backup.volumes}
 
 
-async def test_orderers_are_stopped_in_turn_with_the_leader_last(running: Running, tmp_path: Path) -> None:
+async def test_orderers_are_stopped_in_turn_with_the_leader_last(running: RunningSandbox, tmp_path: Path) -> None:
     away: list[int] = []
 
     async def follow() -> None:
@@ -172,7 +174,7 @@ async def test_orderers_are_stopped_in_turn_with_the_leader_last(running: Runnin
 
 
 async def test_backup_waits_until_a_peer_reports_its_start(
-    running: Running, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    running: RunningSandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     logs, late_lines = running.clusters[CONTEXT].logs, []
     append = logs.append
@@ -192,7 +194,9 @@ async def test_backup_waits_until_a_peer_reports_its_start(
     await asyncio.wait_for(saving, 60)
 
 
-async def test_failed_organization_does_not_cost_the_others_their_volumes(running: Running, tmp_path: Path) -> None:
+async def test_failed_organization_does_not_cost_the_others_their_volumes(
+    running: RunningSandbox, tmp_path: Path
+) -> None:
     kubeconfig, failed_organizations = str(running.kubeconfig), []
     backups = await api.take_backup(NETWORK, kubeconfig=kubeconfig)
     async with await KubeClient.connect(CONTEXT, kubeconfig) as client:
@@ -218,7 +222,7 @@ async def test_failed_organization_does_not_cost_the_others_their_volumes(runnin
     assert [path.name for path in tmp_path.glob(".*.part")] == [f".{supplychain.volumes[0].file}.part"]
 
 
-async def test_unreachable_cluster_is_not_reported_as_unknown_release(running: Running, tmp_path: Path) -> None:
+async def test_unreachable_cluster_is_not_reported_as_unknown_release(running: RunningSandbox, tmp_path: Path) -> None:
     backup = (await api.take_backup(NETWORK, kubeconfig=str(running.kubeconfig)))[0]
     (tmp_path / "empty").write_text("apiVersion: v1\nkind: Config\n")
     with pytest.raises(BevelError, match="no context"):
@@ -227,7 +231,7 @@ async def test_unreachable_cluster_is_not_reported_as_unknown_release(running: R
         )
 
 
-async def test_a_cancelled_copy_starts_its_node_again(running: Running, tmp_path: Path) -> None:
+async def test_a_cancelled_copy_starts_its_node_again(running: RunningSandbox, tmp_path: Path) -> None:
     folder = tmp_path / "backups"
     copying = asyncio.create_task(save(running, folder, "supplychain-ca"))
     async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
@@ -242,7 +246,7 @@ async def test_a_cancelled_copy_starts_its_node_again(running: Running, tmp_path
     assert not folder.exists() or not list(folder.iterdir())
 
 
-async def test_a_node_that_another_program_starts_is_not_copied(running: Running, tmp_path: Path) -> None:
+async def test_a_node_that_another_program_starts_is_not_copied(running: RunningSandbox, tmp_path: Path) -> None:
     """Argo CD with selfHeal sets the replicas back that Git contains."""
     node = ObjectRef("apps/v1", "StatefulSet", CA, SPACE)
 
@@ -265,7 +269,7 @@ async def test_a_node_that_another_program_starts_is_not_copied(running: Running
     assert not list(tmp_path.rglob("*.age*"))
 
 
-async def test_a_node_left_stopped_is_started_by_the_next_backup(running: Running, tmp_path: Path) -> None:
+async def test_a_node_left_stopped_is_started_by_the_next_backup(running: RunningSandbox, tmp_path: Path) -> None:
     async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
         left = {"metadata": {"labels": {STOPPED: "1"}}, "spec": {"replicas": 0}}
         await client.patch(ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer0", SPACE), left)
@@ -276,7 +280,7 @@ async def test_a_node_left_stopped_is_started_by_the_next_backup(running: Runnin
     assert said[0].startswith("An earlier backup left peer0 stopped")
 
 
-async def test_files_of_another_backup_are_refused(running: Running, tmp_path: Path) -> None:
+async def test_files_of_another_backup_are_refused(running: RunningSandbox, tmp_path: Path) -> None:
     backup, _ = await save(running, tmp_path, "supplychain-ca")
     file = tmp_path / backup.volumes[0].file
     file.write_bytes(file.read_bytes()[:-1])
@@ -333,7 +337,7 @@ def with_lost(backup: Backup) -> Backup:
 
 
 async def test_snapshots_are_taken_where_the_driver_has_them(
-    running: Running, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    running: RunningSandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(volume_snapshots, "_REPEATED", 1.0)
     provider, claim = SnapshotController(), f"ca-server-db-pvc-{CA}-0"
@@ -366,7 +370,7 @@ async def test_snapshots_are_taken_where_the_driver_has_them(
         assert found["metadata"]["name"] == claim
 
 
-async def test_files_are_copied_where_there_are_no_snapshots(running: Running, tmp_path: Path) -> None:
+async def test_files_are_copied_where_there_are_no_snapshots(running: RunningSandbox, tmp_path: Path) -> None:
     async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
         for one in await client.list(VERSION, "VolumeSnapshotClass"):
             await client.delete(ObjectRef(VERSION, "VolumeSnapshotClass", one["metadata"]["name"]))
@@ -375,7 +379,7 @@ async def test_files_are_copied_where_there_are_no_snapshots(running: Running, t
     assert (tmp_path / backup.volumes[0].file).exists()
 
 
-async def test_the_commands_keep_and_find_the_files(running: Running, tmp_path: Path) -> None:
+async def test_the_commands_keep_and_find_the_files(running: RunningSandbox, tmp_path: Path) -> None:
     (tmp_path / "key").write_bytes(PRIVATE[0])
 
     folder = tmp_path / "backups"

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.backup.decide.decide_volumes import MissingRights, require_rights
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.records.errors import BevelError
 
@@ -27,6 +27,6 @@ async def deny_all(question: MissingRights) -> Any:
 async def test_the_printed_role_covers_all_objects_that_a_backup_reads() -> None:
     rule = partial(require_rights, cluster="east", namespace="mill-net", method="snapshot")
     with pytest.raises(BevelError) as refused:
-        await evaluate_in(Access("east", "east", None, Reader()), rule, readers={MissingRights: deny_all})
+        await evaluate_in(ConnectedCluster("east", "east", None, Reader()), rule, readers={MissingRights: deny_all})
     role = "\n".join(refused.value.details)
     assert all(f"{kind}" in role for kind in ("persistentvolumeclaims", "persistentvolumes", "storageclasses"))

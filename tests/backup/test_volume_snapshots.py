@@ -11,11 +11,11 @@ import pytest
 import pytest_asyncio
 
 from bevel_tui.backup import volume_snapshots as snapshots
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.backup.snapshot_controller import DRIVER, VERSION, SnapshotController
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(120), pytest.mark.asyncio(loop_scope="module")]
@@ -34,7 +34,7 @@ CLAIM: dict[str, Any] = {
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Running]:
+async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[RunningSandbox]:
     async with serve([ClusterSpec("one")], speed=50, state_dir=tmp_path_factory.mktemp("sandbox")) as running:
         async with await KubeClient.connect("one", str(running.kubeconfig)) as client:
             await SnapshotController().install(client)
@@ -43,7 +43,7 @@ async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Run
 
 
 @asynccontextmanager
-async def driver(running: Running, provider: SnapshotController) -> AsyncIterator[Access]:
+async def driver(running: RunningSandbox, provider: SnapshotController) -> AsyncIterator[ConnectedCluster]:
     """The cluster with a volume and this provider's driver. Nothing of them is left at the end."""
     volumes = running.clusters["one"].volumes
     async with await KubeClient.connect("one", str(running.kubeconfig)) as client:
@@ -51,7 +51,7 @@ async def driver(running: Running, provider: SnapshotController) -> AsyncIterato
         try:
             await client.create(CLAIM)
             await bound(client)
-            yield Access("one", "one", None, client)
+            yield ConnectedCluster("one", "one", None, client)
             for one in await client.list(VERSION, "VolumeSnapshot", SPACE):
                 await client.delete(ObjectRef(VERSION, "VolumeSnapshot", one["metadata"]["name"], SPACE))
             await emptied(client)
@@ -77,23 +77,23 @@ async def emptied(client: KubeClient) -> None:
         await asyncio.sleep(0.02)
 
 
-async def saved(access: Access) -> list[dict[str, str]]:
+async def saved(access: ConnectedCluster) -> list[dict[str, str]]:
     return await snapshots.wait_until_stored(
         access, SPACE, await snapshots.take_snapshots(access, SPACE, {"data": "snapshots"}, "1", LABELS)
     )
 
 
-async def restore(access: Access, snapshot: dict[str, str]) -> None:
+async def restore(access: ConnectedCluster, snapshot: dict[str, str]) -> None:
     await access.client.create(snapshots.claim_from(CLAIM, snapshot))
     await snapshots.import_snapshot(access, SPACE, snapshot, LABELS)
 
 
-async def test_a_temporary_error_does_not_end_the_backup(running: Running) -> None:
+async def test_a_temporary_error_does_not_end_the_backup(running: RunningSandbox) -> None:
     async with driver(running, SnapshotController(failures=2)) as access:
         assert await saved(access) == [{"name": "data-1", "driver": DRIVER, "handle": "snap-0", "size": str(1024**3)}]
 
 
-async def test_a_snapshot_can_be_restored_twice(running: Running) -> None:
+async def test_a_snapshot_can_be_restored_twice(running: RunningSandbox) -> None:
     provider = SnapshotController()
     async with driver(running, provider) as access:
         kept = await saved(access)
@@ -106,7 +106,7 @@ async def test_a_snapshot_can_be_restored_twice(running: Running) -> None:
             assert content == provider.stored["snap-0"].content
 
 
-async def test_a_restored_volume_is_as_large_as_its_snapshot(running: Running) -> None:
+async def test_a_restored_volume_is_as_large_as_its_snapshot(running: RunningSandbox) -> None:
     async with driver(running, SnapshotController(smallest=10 * 1024**3)) as access:
         kept = await saved(access)
         await emptied(access.client)
@@ -115,7 +115,7 @@ async def test_a_restored_volume_is_as_large_as_its_snapshot(running: Running) -
         assert claim["spec"]["resources"]["requests"]["storage"] == str(10 * 1024**3)
 
 
-async def test_a_lost_snapshot_ends_the_restore(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_lost_snapshot_ends_the_restore(running: RunningSandbox, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(snapshots, "_REPEATED", 0.5)
     provider = SnapshotController()
     async with driver(running, provider) as access:
@@ -127,7 +127,7 @@ async def test_a_lost_snapshot_ends_the_restore(running: Running, monkeypatch: p
             await snapshots.import_snapshot(access, SPACE, kept[0], LABELS)
 
 
-async def test_a_failed_backup_leaves_no_snapshot(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_failed_backup_leaves_no_snapshot(running: RunningSandbox, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(snapshots, "_REPEATED", 0.5)
     async with driver(running, SnapshotController(failures=1000)) as access:
         with pytest.raises(BevelError, match="DeadlineExceeded"):

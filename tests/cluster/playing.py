@@ -25,7 +25,7 @@ from bevel_tui.garbage_collection import reduce_garbage_collection
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.sandbox.assembly import Conductor
 from bevel_tui.sandbox.process import save_memory
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.cluster.vault_scripts import run_vault_script
 
 ROOT = Path(__file__).parents[2]
@@ -53,7 +53,7 @@ async def play(
             conductor.world.vault_program = partial(run_vault_script, vault)
         stack.push_async_callback(conductor.stop)
         await conductor.start(clients, domains=tuple(domains))
-        troubles, late = conductor.world.troubles, Trouble("pull", "ErrImagePull", "the registry does not answer")
+        troubles, late = conductor.world.troubles, FaultEffect("pull", "ErrImagePull", "the registry does not answer")
         loop.add_signal_handler(signal.SIGUSR1, troubles.strike, "late-image", late, "*validator-1*")
         loop.add_signal_handler(signal.SIGUSR2, troubles.heal, "late-image")
         print("playing", flush=True)

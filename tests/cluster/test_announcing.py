@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.deploy.dns.external_dns import announce, unannounce
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.external_dns_annotations import ANNOTATIONS, announced
@@ -39,7 +39,7 @@ async def space(client: KubeClient) -> None:
 
 
 async def story(helm: KubeClient, ours: KubeClient) -> None:
-    access = Access("east", ours.context, Path("kubeconfig"), ours)
+    access = ConnectedCluster("east", ours.context, Path("kubeconfig"), ours)
     await space(ours)
     helm.manager = "helm"
     await helm.apply(service("*.a.example.com.", "*.b.example.com."))
@@ -137,7 +137,7 @@ async def examined(
     from bevel_tui.records.steps import AddressStep
 
     gateway = AddressStep(id="east/address", cluster="east", service=EDGE, ports=(80,))
-    access = Access("east", client.context, Path("kubeconfig"), client)
+    access = ConnectedCluster("east", client.context, Path("kubeconfig"), client)
     registry: Any = Registry(owner)
     result = await check_external_dns(access, "e.example.com", gateway, registry, {} if owners is None else owners)
     assert result.cluster == "east"
@@ -178,7 +178,7 @@ async def test_each_thing_that_keeps_external_dns_from_its_work(shared_plane: An
         for obj in RIGHTS:
             await client.create(obj)
         assert await examined(client, None) == "external-dns-annotation"
-        access = Access("east", client.context, Path("kubeconfig"), client)
+        access = ConnectedCluster("east", client.context, Path("kubeconfig"), client)
         await announce(access, step("e.example.com", annotate=True), EDGE)
         assert await examined(client, None) is None
         assert await examined(client, "n-east") is None

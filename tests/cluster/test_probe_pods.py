@@ -9,16 +9,16 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.probe_pod import Place, run_probe
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.load import load
 from bevel_tui.reachability.probe_pod.job import job
-from bevel_tui.reachability.probe_pod.script import Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion
 from bevel_tui.records.steps import ObjectRef
 from tests.cluster.planes import Plane, write_kubeconfig
 
-ASKED = (Question("192.0.2.1", (("tcp", 443),)), Question("nobody.east.test"))
+ASKED = (HostQuestion("192.0.2.1", (("tcp", 443),)), HostQuestion("nobody.east.test"))
 RESTRICTED = {"pod-security.kubernetes.io/enforce": "restricted"}
 
 
@@ -47,7 +47,7 @@ async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
     kubeconfig = write_kubeconfig(tmp_path / "kubeconfig", list(planes), user="admin")
     network = load("besu-one-cluster")
     async with await KubeClient.connect(planes[0].name, str(kubeconfig)) as client:
-        access = Access("east", planes[0].name, kubeconfig, client)
+        access = ConnectedCluster("east", planes[0].name, kubeconfig, client)
         while not (nodes := await client.list("v1", "Node")) or any(n["spec"].get("taints") for n in nodes):
             await asyncio.sleep(0.1)  # the node controller has still to see that they are ready
 

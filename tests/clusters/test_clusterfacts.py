@@ -7,7 +7,7 @@ from typing import Any, cast
 import pytest
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ClusterFact, ObjectRef
 
@@ -41,7 +41,7 @@ def storage_class(name: str, default: bool = False, created: str = "2024", **mor
 
 
 async def filled(tree: Any, *classes: dict[str, Any]) -> Any:
-    return await fill_cluster_values(tree, cast("Cluster", Classes(*classes)))
+    return await fill_cluster_values(tree, cast("ClusterClient", Classes(*classes)))
 
 
 async def test_the_default_class_serves() -> None:
@@ -76,7 +76,7 @@ async def test_of_several_defaults_the_newest_serves() -> None:
 
 async def test_nothing_is_asked_for_nothing() -> None:
     cluster = Classes()
-    assert await fill_cluster_values({"a": [1, "b"]}, cast("Cluster", cluster)) == {"a": [1, "b"]}
+    assert await fill_cluster_values({"a": [1, "b"]}, cast("ClusterClient", cluster)) == {"a": [1, "b"]}
     assert cluster.asked == 0
 
 

@@ -8,7 +8,7 @@ from typing import Any, cast
 
 import pytest
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.object_values import fill_object_values
 from bevel_tui.plan.masked_json import masked
 from bevel_tui.records.errors import BevelError
@@ -38,7 +38,7 @@ def cluster(document: Any) -> Objects:
 
 
 async def filled(tree: Any, objects: Objects) -> Any:
-    return await fill_object_values(tree, cast("Cluster", objects))
+    return await fill_object_values(tree, cast("ClusterClient", objects))
 
 
 async def test_values_are_put_where_they_are_asked_for() -> None:

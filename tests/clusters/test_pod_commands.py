@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.platforms.common.pod_commands import PodCommand
 
@@ -15,7 +15,7 @@ COMMAND = PodCommand(cluster="east", namespace="alpha", role="greeting", image="
 async def test_a_user_without_the_rights_gets_their_names(world: Any) -> None:
     world.clusters["east"].denied = {("create", "jobs")}
     writes = world.writes()
-    access = Access("east", "east", Path("kubeconfig"), world.clusters["east"])
+    access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     answer = await ClusterPods(world.network, {"east": access}).run(COMMAND)
     assert answer.refused == "you do not have permission to start a pod in east: namespace alpha: create jobs.batch"
     assert world.writes() == writes

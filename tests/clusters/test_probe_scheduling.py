@@ -8,7 +8,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, StartedJob
 from bevel_tui.records.steps import ObjectRef
 from tests.deploy.conftest import MemoryCluster
@@ -26,7 +26,7 @@ class Probe:
         self.cluster.log["org/probe-x/probe"] = ("done",)
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "probe-x", "namespace": "org"}}
         self.cluster.put({**pod, "status": {"phase": "Pending", "conditions": [NO_NODE]}})
-        access: Any = Access("east", "east", None, self.cluster)
+        access: Any = ConnectedCluster("east", "east", None, self.cluster)
         self.log = asyncio.ensure_future(StartedJob(access, JOB, "probe").read_result(30, tail=10))
 
     def autoscaler(self, reason: str, message: str) -> None:

@@ -18,7 +18,7 @@ from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.kube.client import ref_of
 from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.common.ledger_access import LedgerNode
+from bevel_tui.platforms.common.ledger_access import NodeAccess
 from bevel_tui.platforms.ethereum.contracts import commands
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
@@ -43,9 +43,9 @@ class Chain:
         self.gateway_port = port
         self.objects: dict[Any, dict[str, Any]] = {}
 
-    async def nodes(self, probe: str) -> list[LedgerNode]:
+    async def nodes(self, probe: str) -> list[NodeAccess]:
         target = Target("localhost", self.gateway_port, "127.0.0.1", Dialer(), 30.0)
-        return [LedgerNode(replace(endpoint, protocol="http"), target) for endpoint in ENDPOINTS if probe == "json-rpc"]
+        return [NodeAccess(replace(endpoint, protocol="http"), target) for endpoint in ENDPOINTS if probe == "json-rpc"]
 
     @asynccontextmanager
     async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import sys
 
-from bevel_tui.sandbox.process import Running
+from bevel_tui.sandbox.process import RunningSandbox
 
 
-async def bevel_tui(running: Running, *arguments: str) -> tuple[int, str, str]:
+async def bevel_tui(running: RunningSandbox, *arguments: str) -> tuple[int, str, str]:
     """The exit code, the output and the error output of a command that changes clusters without a question."""
     line = (sys.executable, "-m", "bevel_tui", *arguments, "--kubeconfig", str(running.kubeconfig), "--yes")
     process = await asyncio.create_subprocess_exec(*line, stdout=-1, stderr=-1)

@@ -21,7 +21,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import Located
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -593,7 +593,7 @@ class MemoryReach:
         self.examined = 0
 
     async def publish(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
     ) -> UpdateResult:
         self.updates.append(("publish", step.domain, addresses, secret))
         if self.refusals:
@@ -602,18 +602,20 @@ class MemoryReach:
         self.zone[step.domain] = addresses
         return UpdateResult("created" if fresh else "unchanged", "test", f"created *.{step.domain}")
 
-    async def withdraw(self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str) -> UpdateResult:
+    async def withdraw(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
+    ) -> UpdateResult:
         self.updates.append(("withdraw", step.domain, addresses, secret))
         if self.refusals:
             raise self.refusals.pop(0)
         del self.zone[step.domain]
         return UpdateResult("removed", "test", f"removed *.{step.domain}")
 
-    async def published(self, access: Access, step: DnsStep) -> bool:
+    async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
         return step.domain in self.zone
 
     async def foresee(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         self.foreseen.append(step.domain)
         if self.trouble is not None:
@@ -622,12 +624,12 @@ class MemoryReach:
         outcome = "unchanged" if there == addresses else "created" if there is None else "replaced"
         return UpdateResult(outcome, "test", f"*.{step.domain}: {there} -> {addresses}")
 
-    async def leads(self, access: Access, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
         if self.blind:
             return None
         return self.controller is not None and self.controller(step.domain)
 
-    async def makes_records(self, access: Access, step: DnsStep, gateway: AddressStep) -> CheckResult:
+    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
         self.examined += 1
         words = self.hindrance
         return CheckResult(
@@ -639,7 +641,7 @@ class MemoryReach:
             remedy="Install it." if words else None,
         )
 
-    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> PodReport:
+    async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         self.resolving.append((access.name, tuple(names)))
         known = {name: () if name in self.unknown else ("203.0.113.7",) for name in names}
         return PodReport(access.name, sight=ProbeLog(known, complete=True), namespace=namespace)
@@ -648,7 +650,7 @@ class MemoryReach:
         return ()
 
     async def gate(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
     ) -> AsyncIterator[GateState]:
         self.asked.append((step.domain, addresses))
         if self.delay:
@@ -658,7 +660,7 @@ class MemoryReach:
 
     async def check(
         self,
-        access: Access,
+        access: ConnectedCluster,
         step: CheckStep,
         gateway: AddressStep | None,
         retry: float,
@@ -681,7 +683,7 @@ class MemoryReach:
             )
 
     async def settled(
-        self, access: Access, step: CheckStep, gateway: AddressStep | None, retry: float
+        self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
     ) -> AsyncIterator[CheckResult]:
         if self.before_settled is not None:
             await self.before_settled()
@@ -697,7 +699,9 @@ class MemoryReach:
             CheckResult(id="ledger-transaction", cluster="east", target="supply", status="ok", summary="it was read")
         ]
 
-    async def inside(self, access: Access, step: str, rounds: CheckRounds, retry: float) -> AsyncIterator[CheckResult]:
+    async def inside(
+        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
+    ) -> AsyncIterator[CheckResult]:
         self.looks.append(access.name)
         if self.before_look is not None:
             self.before_look()

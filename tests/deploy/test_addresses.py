@@ -9,7 +9,7 @@ from typing import Any, cast
 import pytest
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.interfaces import Cluster, PlanLike
+from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
 from bevel_tui.deploy.dns import addresses
 from bevel_tui.deploy.run.outcome_exit_code import list_endpoints
 from bevel_tui.deploy.run.run_context import Handoffs, RunContext
@@ -54,8 +54,8 @@ class World:
         return self.nodes
 
 
-def client(world: World) -> Cluster:
-    return cast("Cluster", world)
+def client(world: World) -> ClusterClient:
+    return cast("ClusterClient", world)
 
 
 def node(name: str, **found: str) -> dict[str, Any]:

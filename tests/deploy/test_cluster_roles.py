@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bevel_tui.records.snapshot import Access
-from bevel_tui.watch.cluster_matching import Way, match_clusters, snapshot_names
+from bevel_tui.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
 
-WAYS = {"east": Way("prod-east"), "west": Way("prod-west")}
+WAYS = {"east": ContextChoice("prod-east"), "west": ContextChoice("prod-west")}
 
 
 @dataclass(eq=False)
@@ -20,8 +20,8 @@ class Seen:
     kubeconfig: str | None = None
 
     @property
-    def way(self) -> Way:
-        return Way(self.context, self.kubeconfig)
+    def way(self) -> ContextChoice:
+        return ContextChoice(self.context, self.kubeconfig)
 
     @property
     def access(self) -> Access:

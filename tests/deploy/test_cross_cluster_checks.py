@@ -10,7 +10,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.probe_pod import Place, run_probe
 from bevel_tui.clusters.state.interrupted_checks import AGAIN
@@ -22,7 +22,7 @@ from bevel_tui.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Probe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import ProbeLog, Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, Expected, ObjectRef
 from tests.deploy.conftest import MemoryPlan
@@ -204,9 +204,9 @@ async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> 
     assert "will not test connections from inside cluster east" in text
     assert "create jobs.batch" in text and "list events" in text
     # and the look itself says the same, without trying
-    access = Access("east", "east", Path("kubeconfig"), world.clusters["east"])
+    access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     writes = world.writes()
-    seen = await run_probe(access, world.network, Place("alpha"), (Question("192.0.2.1"),), patience=1.0)
+    seen = await run_probe(access, world.network, Place("alpha"), (HostQuestion("192.0.2.1"),), patience=1.0)
     assert seen.sight is None
     assert "create jobs.batch" in seen.skipped and "--from here" in str(seen.remedy)
     assert world.writes() == writes
@@ -264,7 +264,7 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     """`check --wait`, and the end of a deployment: a resolver may remember a "no", a node may look for its peers."""
     loop, left, looked = asyncio.get_running_loop(), list(sights), []
 
-    async def looks(access: Access, *_: Any, patience: float) -> PodReport:
+    async def looks(access: ConnectedCluster, *_: Any, patience: float) -> PodReport:
         looked.append(loop.time())
         return PodReport(access.name, left.pop(0), namespace="alpha")
 
@@ -278,7 +278,7 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     for id, target in (("dns-address", HOST), ("tcp-connect", f"{ADDRESS}:80")):
         facts = {"addresses": ADDRESS}
         rounds.answered(CheckResult(id=id, cluster="east", target=target, status="ok", summary="", facts=facts))
-    access = Access("east", "east", Path("kubeconfig"), world.clusters["east"])
+    access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     # its nodes are asked by pods only
     network = world.network.model_copy(update={"platform": load("substrate-one-cluster").platform})
     reach = LiveReach(network, RunOptions())

@@ -10,7 +10,7 @@ from typing import Any, cast
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.deploy.dns import dns_cleanup
 from bevel_tui.deploy.dns.external_dns import check_external_dns, find_missing_names, names_of
 from bevel_tui.deploy.permission_review import needed_permissions
@@ -332,7 +332,7 @@ async def test_a_helm_release_keeps_no_mark_of_ours(own: Any) -> None:
     service["metadata"]["managedFields"] = [helm, ours]
     east.put(service)
     step = next(s for s in own.plan.steps if isinstance(s, DnsStep))
-    access = Access("east", "east", None, east)  # type: ignore[arg-type]
+    access = ConnectedCluster("east", "east", None, east)  # type: ignore[arg-type]
     assert await announce(access, step, EDGE)
     assert east.objects["v1", "Service", "gateway-ns", "gateway"]["metadata"]["managedFields"] == [helm]
     assert await unannounce(access, step, EDGE)
@@ -403,6 +403,6 @@ async def test_check_sees_a_filter_that_leaves_the_gateway_out(edge: Any, label:
         async def lookup(self, name: str) -> Any:
             return SimpleNamespace(addresses=(), outcome="nxdomain", source="authorities")
 
-    access = Access("east", "east", None, east)
+    access = ConnectedCluster("east", "east", None, east)
     result = await check_external_dns(access, "east.example.com", gateway, cast("Any", Resolver()), {})
     assert result.status == status, result

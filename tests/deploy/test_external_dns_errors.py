@@ -16,7 +16,7 @@ from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.reachability.dns import external_dns_log
-from bevel_tui.reachability.dns.external_dns import Controller, Facts, judge
+from bevel_tui.reachability.dns.external_dns import ExternalDnsController, ExternalDnsFacts, judge
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.sandbox.practice import create_dns_credentials
 from tests.parts import up_to
@@ -108,8 +108,12 @@ def test_credentials_in_an_error_are_masked() -> None:
 
 
 def test_check_names_the_file_of_a_mounted_secret() -> None:
-    controller = Controller("dns", "dns", False, ("--source=service", "--provider=azure"), "", secrets={"keys": ""})
-    verdict = judge(Facts("east.example.com", "gw/edge", (controller,), missing_secret="keys", context="east"))
+    controller = ExternalDnsController(
+        "dns", "dns", False, ("--source=service", "--provider=azure"), "", secrets={"keys": ""}
+    )
+    verdict = judge(
+        ExternalDnsFacts("east.example.com", "gw/edge", (controller,), missing_secret="keys", context="east")
+    )
     assert verdict.command == "kubectl --context east -n dns create secret generic keys --from-file=azure.json"
 
 

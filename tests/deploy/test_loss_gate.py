@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.plan.decide.loss_gate import TABLE, Cost, Refusal, Row, issue_permit, judge, make_error
+from bevel_tui.plan.decide.loss_gate import TABLE, Cost, GateRule, Refusal, issue_permit, judge, make_error
 from bevel_tui.plan.running.fingerprints import contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
@@ -44,7 +44,7 @@ def test_facts_and_consent_decide_a_change(kind: Any, facts: Any, allowed: Any, 
 
 
 @pytest.mark.parametrize("row", [row for row in TABLE if row.outcome == "refuse"])
-def test_every_refusal_begins_with_a_way_without_loss(row: Row) -> None:
+def test_every_refusal_begins_with_a_way_without_loss(row: GateRule) -> None:
     words = dict.fromkeys(
         ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
         "{x}",

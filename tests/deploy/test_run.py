@@ -13,7 +13,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui import locations
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -458,7 +458,7 @@ async def test_missing_records_are_written_again_without_other_changes(world: An
 
 async def test_a_network_counts_as_deployed_with_all_its_releases(world: Any) -> None:
     await world.run()
-    clusters = {name: Access(name, name, None, cluster) for name, cluster in world.clusters.items()}
+    clusters = {name: ConnectedCluster(name, name, None, cluster) for name, cluster in world.clusters.items()}
     empty = begin_observation(world.network, clusters)
     assert await evaluate(lambda running: is_deployed(running, world.plan.steps), empty, clusters)
     record = next(key for key in world.clusters["east"].objects if key[3].startswith("sh.helm.release.v1.validator-1."))

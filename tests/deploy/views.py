@@ -1,6 +1,6 @@
 """Apply a pure rule about one cluster to a cluster in memory."""
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.deploy.compare.compare_steps import unpack_record
 from bevel_tui.deploy.decide.cluster_view import ClusterView
@@ -9,5 +9,5 @@ from bevel_tui.plan.running.running import Running
 
 
 async def apply_rule(cluster, rule):
-    clusters = {"east": Access("east", "east", None, cluster)}
+    clusters = {"east": ConnectedCluster("east", "east", None, cluster)}
     return await evaluate(lambda now: rule(ClusterView(now, "east")), Running(""), clusters, {Unpacked: unpack_record})

@@ -25,8 +25,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.faults.namespace_faults import Heal
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.tools import binaries
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ class Broken(NamedTuple):
     lines: str
     cause: str
     about: str
-    outside: tuple[Trouble, str] | None = None
+    outside: tuple[FaultEffect, str] | None = None
     lasts: bool = False
     fault: str = ""
     later: float = 0.0
@@ -142,9 +142,9 @@ _SUBPATH = (
 _RESERVED = 'failed to reserve container name "archive_archive-0_6cb_0": name "archive_archive-0_6cb_0" is reserved for "6a37ff9b9165"'
 
 
-def _says(*lines: str) -> tuple[Trouble, str]:
+def _says(*lines: str) -> tuple[FaultEffect, str]:
     """A server that writes lines again and again until it is started anew."""
-    return Trouble("serve", lines=lines), "archive-0"
+    return FaultEffect("serve", lines=lines), "archive-0"
 
 
 _PATCH = 'k patch {} --type=json -p \'[{{"op":"replace","path":"{}","value":{}}}]\''
@@ -275,7 +275,10 @@ BROKEN: tuple[Broken, ...] = (
         _AGAIN,
         r"volume is full",
         "pod/archive-0",
-        (Trouble("run", "Error", lines=("write /data/000012.log: No space left on device",), fills=True), "archive-0"),
+        (
+            FaultEffect("run", "Error", lines=("write /data/000012.log: No space left on device",), fills=True),
+            "archive-0",
+        ),
         lasts=True,
     ),
     # ---- what is refused
@@ -343,28 +346,28 @@ BROKEN: tuple[Broken, ...] = (
         _AGAIN,
         r"do not trust",
         "pod/archive-0",
-        (Trouble("pull", "ErrImagePull", _PULL), "archive-0"),
+        (FaultEffect("pull", "ErrImagePull", _PULL), "archive-0"),
     ),
     Broken(
         "disk-slow",
         _AGAIN,
         r"earlier attempt",
         "pod/archive-0",
-        (Trouble("configure", "CreateContainerError", _RESERVED), "archive-0"),
+        (FaultEffect("configure", "CreateContainerError", _RESERVED), "archive-0"),
     ),
     Broken(
         "mounted-file-gone",
         _AGAIN,
         r"/etc/archive\.json",
         "pod/archive-0",
-        (Trouble("run", "StartError", _SUBPATH, exit_code=128), "archive-0"),
+        (FaultEffect("run", "StartError", _SUBPATH, exit_code=128), "archive-0"),
     ),
     Broken(
         "ends-without-an-error",
         _AGAIN,
         r"fails repeatedly \(exit code 0",
         "pod/archive-0",
-        (Trouble("run", "Completed", exit_code=0), "archive-0"),
+        (FaultEffect("run", "Completed", exit_code=0), "archive-0"),
     ),
     Broken(
         "heap-too-small",
@@ -388,7 +391,7 @@ BROKEN: tuple[Broken, ...] = (
         r"is missing a permission",
         "pod/archive-0",
         (
-            Trouble(
+            FaultEffect(
                 "run",
                 "Error",
                 lines=(
@@ -431,7 +434,7 @@ class Played(NamedTuple):
 class Person:
     """Somebody with a shell: kubectl, helm and bevel-tui on PATH, and a kubeconfig."""
 
-    def __init__(self, kubeconfig: str, folder: Path, running: Running | None = None) -> None:
+    def __init__(self, kubeconfig: str, folder: Path, running: RunningSandbox | None = None) -> None:
         self.kubeconfig, self.folder = kubeconfig, folder
         #: the sandbox, where it is one: what lies outside of its clusters can be broken too
         self.running = running

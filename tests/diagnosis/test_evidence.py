@@ -23,9 +23,9 @@ from bevel_tui.records.snapshot import (
     ClusterSnapshot,
     NetworkFacts,
     PlannedEndpoint,
-    PlannedStep,
     ReleaseState,
     Snapshot,
+    SnapshotStep,
 )
 from bevel_tui.records.snapshot_file import from_tree
 from bevel_tui.watch.changed_objects import compare_objects
@@ -202,7 +202,7 @@ def build_two_organizations(failure: CheckResult) -> Snapshot:
     """Both have a release peer0. Someone has changed the image in `carrier`, and deleted the Ingress in `insurer`."""
     names = ("carrier", "insurer")
     steps = tuple(
-        PlannedStep(
+        SnapshotStep(
             name, "release", "east", name, name, "peer0", renders=(f"StatefulSet/{name}/peer0", f"Ingress/{name}/peer0")
         )
         for name in names
@@ -264,8 +264,8 @@ def test_a_wrong_selector_explains_failed_lookups() -> None:
 
 def test_a_handoff_elsewhere_does_not_hide_a_lost_organization() -> None:
     steps = (
-        PlannedStep("ca", "release", "west", "line", "line", "ca"),
-        PlannedStep("copy", "handoff", "east", "line", "line"),
+        SnapshotStep("ca", "release", "west", "line", "line", "ca"),
+        SnapshotStep("copy", "handoff", "east", "line", "line"),
     )
     east = replace(build_cluster(Secret=[]), namespaces=("port",))
     snapshot = Snapshot(NOW, (east, replace(east, cluster="west", namespaces=("line",))))
@@ -281,7 +281,7 @@ def test_an_error_of_external_dns_is_the_root_while_deploying() -> None:
     )
     deployed = diagnose(Snapshot(NOW, (build_cluster(Secret=[]),), (network,), checks))
     assert [(depth, finding.code) for depth, finding in deployed.tree()] == [(0, "DNS-EXTERNAL"), (1, "DNS-RECORD")]
-    waiting = replace(network, steps=(PlannedStep("node", "release", "east", "org", "org", "node"),))
+    waiting = replace(network, steps=(SnapshotStep("node", "release", "east", "org", "org", "node"),))
     assert [code for code, _ in list_roots(Snapshot(NOW, (build_cluster(Secret=[]),), (waiting,), checks))] == [
         "DNS-EXTERNAL"
     ]

@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, PlannedStep, Snapshot
+from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 
 NOW, DAY = 1_767_225_600.0, 86400.0
 
@@ -24,7 +24,7 @@ def fact(secret: str, key: str, days: float, fingerprint: str = "", **more: Any)
 def seen(
     *facts: CertificateFacts, platform: str = "fabric", document: str = "", checks: Any = (), **more: Any
 ) -> Snapshot:
-    step = PlannedStep("org-net", "namespace", "east", "org-net", "org")
+    step = SnapshotStep("org-net", "namespace", "east", "org-net", "org")
     network = NetworkFacts(
         "net", platform, document, {"east": "east"}, {"org": "east"}, {"east": ("org-net",)}, {}, (step,)
     )

@@ -18,9 +18,9 @@ from bevel_tui.records.snapshot import (
     LedgerFigures,
     NetworkFacts,
     PlannedEndpoint,
-    PlannedStep,
     ReleaseState,
     Snapshot,
+    SnapshotStep,
 )
 from tests.diagnosis.reported import REPORTED, crash, node
 
@@ -80,7 +80,7 @@ def test_findings_form_a_chain_from_peer_to_ca_name() -> None:
     west = cluster(
         "west", {"west-org/peer0-certs-job-abcde/certs": log}, Pod=[peer, worker], Job=[job], Event=[mount], Secret=[]
     )
-    step = PlannedStep(
+    step = SnapshotStep(
         "release/west/peer0", "release", "west", "west-org", "west", "peer0",
         renders=("Job/west-org/peer0-certs-job", "StatefulSet/west-org/peer0"), produces=("Secret/west-org/peer0-msp",),
     )  # fmt: skip
@@ -124,8 +124,8 @@ def test_unreachable_cluster_explains_pending_releases_elsewhere() -> None:
         "lastTimestamp": at(5),
     }
     steps = (
-        PlannedStep("release/east/genesis", "release", "east", "org", "a", "genesis"),
-        PlannedStep(
+        SnapshotStep("release/east/genesis", "release", "east", "org", "a", "genesis"),
+        SnapshotStep(
             "handoff/genesis", "handoff", "west", needs=("release/east/genesis",), produces=("ConfigMap/org/genesis",)
         ),
     )
@@ -148,7 +148,7 @@ def test_waiting_is_normal_during_a_deployment() -> None:
         "message": 'MountVolume.SetUp failed for volume "keys" : secret "keys" not found',
         "lastTimestamp": at(5),
     }
-    step = PlannedStep(
+    step = SnapshotStep(
         "release/keys", "release", "east", "org", "a", "keys", renders=("Job/org/keys",), produces=("Secret/org/keys",)
     )
     network = NetworkFacts("net", clusters={"east": "east"}, steps=(step,))
@@ -173,7 +173,7 @@ def test_a_release_that_failed_points_at_its_hook() -> None:
         "status": {"conditions": [{"type": "Failed", "status": "True", "reason": "DeadlineExceeded"}]},
     }
     release = ReleaseState("org", "node", 1, "failed", description="failed pre-install")
-    step = PlannedStep("release/node", "release", "east", "org", "a", "node", renders=("Job/org/hook",))
+    step = SnapshotStep("release/node", "release", "east", "org", "a", "node", renders=("Job/org/hook",))
     east = ClusterSnapshot("east", NOW, {"Job": (job,)}, releases=(release,))
     network = NetworkFacts("net", clusters={"east": "east"}, steps=(step,))
     assert codes(Snapshot(NOW, (east,), (network,))) == [(0, "JOB-BACKOFF", "east"), (1, "HELM-FAILED", "east")]
@@ -265,7 +265,7 @@ def test_root_causes_with_consequences_come_first() -> None:
     }
     pods = [broken("a"), broken("b")]
     events = [event("a", "a/b:1: not found"), event("b", "dial tcp 203.0.113.7:443: i/o timeout")]
-    steps = (PlannedStep("a", "release", "east", "org", release="a", renders=("StatefulSet/org/a",)),)
+    steps = (SnapshotStep("a", "release", "east", "org", release="a", renders=("StatefulSet/org/a",)),)
     network = NetworkFacts("net", clusters={"east": "e"}, steps=steps)
     seen = cluster(Node=[node], Pod=pods, Event=events, StatefulSet=[{"metadata": meta(n)} for n in "ab"])
     failed = ReleaseState("org", "a", 1, "failed", network="net")

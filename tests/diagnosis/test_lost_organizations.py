@@ -9,18 +9,18 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
-from bevel_tui.diagnosis.rules.dependencies import Needs, Thing
+from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import CREATED, HOME, founding_name, inventory_name
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedStep, ReleaseState, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
 NOW = 1_700_000_000.0
 
 
-def step(organization: str) -> PlannedStep:
+def step(organization: str) -> SnapshotStep:
     space = f"{organization}-bes"
-    return PlannedStep(
+    return SnapshotStep(
         f"east/{space}/node", "release", "east", space, organization, "node", (), (f"StatefulSet/{space}/node",),
         (f"Secret/{space}/node-keys",),
     )  # fmt: skip
@@ -113,8 +113,8 @@ def test_deleted_key_explains_the_nodes_of_a_later_release() -> None:
     pod["metadata"]["ownerReferences"] = [{"kind": "StatefulSet", "name": "node", "controller": True}]
     cluster = replace(seen.clusters[0], objects={**seen.clusters[0].objects, "Pod": (pod,)})
     needs = Needs(replace(seen, clusters=(cluster,), networks=(replace(seen.networks[0], steps=(keys, node)),)))
-    assert Thing("east", "Secret", "alpha-bes", "node-keys") in set(
-        needs.of(Thing("east", "Pod", "alpha-bes", "node-0"))
+    assert Dependency("east", "Secret", "alpha-bes", "node-keys") in set(
+        needs.of(Dependency("east", "Pod", "alpha-bes", "node-0"))
     )
 
 

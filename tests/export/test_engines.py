@@ -18,7 +18,7 @@ import pytest
 import yaml
 
 from bevel_tui.export import argocd, flux, prerequisites
-from bevel_tui.export.files import ENGINES, Target, render_texts
+from bevel_tui.export.files import ENGINES, ExportTarget, render_texts
 from bevel_tui.export.handoffs import slug
 from bevel_tui.export.manual_steps import find_holds
 from bevel_tui.export.releases import FILL_IN, Gap, Work, export_values, release_folder
@@ -69,7 +69,7 @@ def objects(files: dict[str, str]) -> Iterator[tuple[str, dict[str, Any]]]:
 @pytest.mark.parametrize("engine", ["flux", "argocd"])
 def test_valid_by_the_engines_own_schemas(engine: str, case: str) -> None:
     network = network_of(case)
-    files = render_texts(network, build(network), Target(engine, store="vault-store"))
+    files = render_texts(network, build(network), ExportTarget(engine, store="vault-store"))
     kinds = set()
     for path, document in objects(files):
         kinds.add(document["kind"])
@@ -84,21 +84,21 @@ def test_what_failed_is_never_uninstalled() -> None:
     """Hooks of Bevel's charts delete keys with a release, so engines must try again in place and prune nothing."""
     network = load("besu-two-clusters")
     plan = build(network)
-    for _, document in objects(render_texts(network, plan, Target("flux"))):
+    for _, document in objects(render_texts(network, plan, ExportTarget("flux"))):
         if document["kind"] == "HelmRelease":
             for verb in ("install", "upgrade"):
                 assert document["spec"][verb]["strategy"]["name"] == "RetryOnFailure"
                 assert "remediation" not in document["spec"][verb]
-    for _, document in objects(render_texts(network, plan, Target("argocd"))):
+    for _, document in objects(render_texts(network, plan, ExportTarget("argocd"))):
         if document["kind"] == "Application":
             assert not document["spec"]["syncPolicy"].get("automated", {}).get("prune")
             assert "finalizers" not in document["metadata"]
-    assert "atomic" not in render_texts(network, plan, Target("helmfile"))["helmfile.yaml"]
+    assert "atomic" not in render_texts(network, plan, ExportTarget("helmfile"))["helmfile.yaml"]
 
 
 def test_a_schema_finds_a_wrong_field() -> None:
     network = load("besu-one-cluster")
-    files = render_texts(network, build(network), Target("flux"))
+    files = render_texts(network, build(network), ExportTarget("flux"))
     release = next(document for _, document in objects(files) if document["kind"] == "HelmRelease")
     release["spec"]["dependOn"] = []
     assert list(SCHEMAS["HelmRelease"].iter_errors(release))
@@ -110,7 +110,7 @@ def test_every_release_once_and_no_secret(engine: str, case: str) -> None:
     network = network_of(case)
     plan = build(network)
     work = Work(network, plan)
-    files = render_texts(network, plan, Target(engine))
+    files = render_texts(network, plan, ExportTarget(engine))
     whole = "\n".join(files.values())
     for step in work.releases:
         assert f"charts/{release_folder(step)}" in whole
@@ -139,10 +139,10 @@ def test_order(name: str) -> None:
     work = Work(network, plan)
     flux = {
         (p.split("/")[1], d["metadata"]["namespace"], d["metadata"]["name"]): d["spec"]
-        for p, d in objects(render_texts(network, plan, Target("flux")))
+        for p, d in objects(render_texts(network, plan, ExportTarget("flux")))
         if d["kind"] == "HelmRelease"
     }
-    helmfile = yaml.safe_load(render_texts(network, plan, Target("helmfile"))["helmfile.yaml"])["releases"]
+    helmfile = yaml.safe_load(render_texts(network, plan, ExportTarget("helmfile"))["helmfile.yaml"])["releases"]
     needs = {f"{r['kubeContext']}/{r['namespace']}/{r['name']}": r.get("needs", []) for r in helmfile}
     assert len(flux) == len(helmfile) == len(work.releases)
     for step in work.releases:
@@ -195,7 +195,7 @@ def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None
     network = load(name)
     plan = build(network)
     work = Work(network, plan)
-    files = render_texts(network, plan, Target("flux", store=store))
+    files = render_texts(network, plan, ExportTarget("flux", store=store))
     releases = {
         f"{p.split('/')[1]}/{d['metadata']['namespace']}/{d['metadata']['name']}": d["spec"]
         for p, d in objects(files)
@@ -225,7 +225,7 @@ def test_argocd_installs_nothing_before_what_it_needs(name: str) -> None:
     network = load(name)
     plan = build(network)
     work = Work(network, plan)
-    files = render_texts(network, plan, Target("argocd"))
+    files = render_texts(network, plan, ExportTarget("argocd"))
     hands = Hands(files["README.md"])
     waves: dict[int, list[str]] = {}
     for path, document in objects(files):
@@ -250,10 +250,10 @@ def test_goquorum_keys_are_a_manual_step_or_external_secrets() -> None:
     plan = build(network)
     (made, *_) = [step for step in plan.steps if isinstance(step, KeysStep)]
     for engine in ("flux", "argocd"):
-        readme = render_texts(network, plan, Target(engine))["README.md"]
+        readme = render_texts(network, plan, ExportTarget(engine))["README.md"]
         assert f"create secret generic {made.name} --from-file=address --from-file=nodekey" in readme
         assert f"Secret `{made.name}` exists" in readme
-    files = render_texts(network, plan, Target("flux", store="store"))
+    files = render_texts(network, plan, ExportTarget("flux", store="store"))
     found = {d["metadata"]["name"]: d for _, d in objects(files) if d["kind"] == "ExternalSecret"}
     pulled = {item["secretKey"]: item["remoteRef"] for item in found[made.name]["spec"]["data"]}
     assert set(pulled) == set(QUORUM_KEYS)
@@ -266,7 +266,7 @@ def test_values_that_argo_cd_cannot_take_are_listed() -> None:
     """Each secret value of a release, with where it stands and which reference it is; never in a file."""
     network = secretive("besu-two-clusters")
     plan = build(network)
-    readme = render_texts(network, plan, Target("argocd"))["README.md"]
+    readme = render_texts(network, plan, ExportTarget("argocd"))["README.md"]
     for step in Work(network, plan).releases:
         for gap in export_values(step)[1]:
             if isinstance(gap.value, SecretValue):
@@ -333,7 +333,7 @@ def test_the_proposed_command_makes_the_secret_that_flux_reads() -> None:
 def test_external_secrets_carry_what_they_can() -> None:
     """Corda Enterprise hands Secrets to Secrets: one side pushes, the other pulls, and nothing is left to a person."""
     network = load("corda-enterprise-two-clusters")
-    files = render_texts(network, build(network), Target("flux", store="store"))
+    files = render_texts(network, build(network), ExportTarget("flux", store="store"))
     east = list(yaml.safe_load_all(files["clusters/east/02-external-secrets.yaml"]))
     west = list(yaml.safe_load_all(files["clusters/west/02-external-secrets.yaml"]))
     east, west = ([d for d in side if d["metadata"]["name"] != "corda-passwords"] for side in (east, west))
@@ -354,17 +354,17 @@ def test_gateways_and_their_records_come_before_the_rest() -> None:
         "flux": "kubectl --context bevel-east apply -f clusters/east/00-namespaces.yaml",
         "argocd": "kubectl apply -f apps/east-groundwork.yaml",
     }.items():
-        files = render_texts(network, plan, Target(engine))
+        files = render_texts(network, plan, ExportTarget(engine))
         readme = files["README.md"]
         places = [readme.index(words) for words in (first, "bevel-tui dns --preset", "## The rest", "bevel-tui check")]
         assert places == sorted(places)
         named = re.findall(r" -f (\S+\.yaml)", readme)
         assert set(named) <= set(files)
-    releases = yaml.safe_load(render_texts(network, plan, Target("helmfile"))["helmfile.yaml"])["releases"]
+    releases = yaml.safe_load(render_texts(network, plan, ExportTarget("helmfile"))["helmfile.yaml"])["releases"]
     assert {r["name"] for r in releases if r["labels"]["part"] == "gateway"} == {"haproxy"}
 
 
 def test_helmfile_takes_dependencies_as_they_are_in_the_folder() -> None:
     network = load("besu-one-cluster")
-    document = yaml.safe_load(render_texts(network, build(network), Target("helmfile"))["helmfile.yaml"])
+    document = yaml.safe_load(render_texts(network, build(network), ExportTarget("helmfile"))["helmfile.yaml"])
     assert document["helmDefaults"]["skipDeps"] is True

@@ -10,7 +10,7 @@ import yaml
 from click.testing import CliRunner
 
 from bevel_tui.cli import cli
-from bevel_tui.export.files import Target, list_manual_steps, render_texts, write_export
+from bevel_tui.export.files import ExportTarget, list_manual_steps, render_texts, write_export
 from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError, Code
@@ -18,7 +18,7 @@ from bevel_tui.records.errors import BevelError, Code
 
 def test_nothing_is_written_over_unasked(tmp_path: Path) -> None:
     network = load("besu-two-clusters")
-    files = render_texts(network, build(network), Target("flux"))
+    files = render_texts(network, build(network), ExportTarget("flux"))
     charts = {"charts/x": {"Chart.yaml": b"name: x\n"}}
     assert write_export(tmp_path / "out", files, charts) == len(files) + 1
     script = next((tmp_path / "out" / "handoffs").iterdir())
@@ -31,10 +31,10 @@ def test_nothing_is_written_over_unasked(tmp_path: Path) -> None:
 
 def test_what_is_left_to_do_is_told() -> None:
     network = load("besu-two-clusters")
-    told = list_manual_steps(network, build(network), Target("flux"))
+    told = list_manual_steps(network, build(network), ExportTarget("flux"))
     assert any("--repository" in line for line in told)
     assert any("2 handoffs are manual" in line for line in told)
-    assert not any("handoffs" in line for line in list_manual_steps(network, build(network), Target("helmfile")))
+    assert not any("handoffs" in line for line in list_manual_steps(network, build(network), ExportTarget("helmfile")))
 
 
 @pytest.mark.bevel_charts

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.private_material_filter import extract, recode_data
-from bevel_tui.export.files import Target, render_texts
+from bevel_tui.export.files import ExportTarget, render_texts
 from bevel_tui.export.handoffs import outgoing_file, render_script, slug
 from bevel_tui.export.releases import Work
 from bevel_tui.network import shipped
@@ -166,7 +166,7 @@ def test_between_operators_a_file_goes(preset: str, tmp_path: Path) -> None:
                 if handoff.target_file:
                     assert (folder / "charts/x" / handoff.target_file).read_text() == "{}"
         for engine in ("flux", "argocd", "helmfile"):
-            files = render_texts(network, plan, Target(engine, store="store"))
+            files = render_texts(network, plan, ExportTarget(engine, store="store"))
             told = files["README.md"]
             for handoff in work.handoffs:
                 assert f"{slug(handoff)}.sh" in told

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.faults.scene import Scene, ended
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_peers_connect_though_records_come_late(scene: Scene) -> None:
     troubles = scene.world.troubles
-    troubles.strike("late", Trouble("type"), "*")
+    troubles.strike("late", FaultEffect("type"), "*")
 
     def create_records_late(event: Any) -> None:
         # long after the validators would have started if they did not wait for the names

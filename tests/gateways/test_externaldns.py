@@ -13,7 +13,7 @@ from bevel_tui.gateways.chart_versions import EXTERNAL_DNS_CHART
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import behaviours, manifests
-from bevel_tui.reachability.dns.external_dns import Facts, find_controllers, judge
+from bevel_tui.reachability.dns.external_dns import ExternalDnsFacts, find_controllers, judge
 from bevel_tui.records.steps import DnsStep, ReleaseStep
 from tests.gateways.external_dns import binary
 from tests.gateways.networks import endpoint, network_of
@@ -50,7 +50,7 @@ def test_what_is_installed_passes_the_check() -> None:
     (controller,) = find_controllers([deployment])
     assert controller.owner == "n-east"
     assert "--aws-zone-type=public" in controller.args
-    facts = Facts("east.example.com", "gw/edge", (controller,), True, ("*.east.example.com.",), {}, False)
+    facts = ExternalDnsFacts("east.example.com", "gw/edge", (controller,), True, ("*.east.example.com.",), {}, False)
     assert judge(facts).status == "ok"
     assert step.chart in behaviours()
 
@@ -119,6 +119,6 @@ def test_a_controller_that_needs_a_policy_is_reported_without_one() -> None:
         "metadata": {"namespace": "dns", "name": "external-dns"},
         "spec": {"template": {"spec": {"containers": [container]}}},
     }
-    facts = Facts("east.example.com", "gw/edge", find_controllers([deployment]), may_list=True)
+    facts = ExternalDnsFacts("east.example.com", "gw/edge", find_controllers([deployment]), may_list=True)
     verdict = judge(facts)
     assert verdict.status == "failed" and "policy (not set; 0.22 requires a policy)" in " ".join(verdict.evidence)

@@ -8,7 +8,7 @@ import shlex
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kube.client import KubeClient
@@ -89,7 +89,7 @@ async def test_former_preset_reverts_a_move_that_failed(clusters):
     moved = make_pair("besu", "haproxy", ("dns", {"mode": "external-dns"}))
     await clusters.run(api.deploy, moved, exit_code=4, budgets={"dns": 0.000001})
     assert await clusters.list_gateways() == {"emissary-ingress", "haproxy-ingress"}
-    east = {"east": Access("east", "east", None, clusters.east)}
+    east = {"east": ConnectedCluster("east", "east", None, clusters.east)}
     empty = begin_observation(former.model_copy(update={"name": "neighbour"}), east)
     others = await evaluate(lambda running: find_other_networks(running, build), empty, east)
     assert [others.used_by(build(each).step("east/gateway")) for each in (former, moved)] == ["besu", "besu"]

@@ -18,7 +18,7 @@ from bevel_tui.output.checks import to_json, verdict
 from bevel_tui.output.choose_renderer import choose, render, results, summarise
 from bevel_tui.output.errors import show
 from bevel_tui.output.jsonl import JsonLines
-from bevel_tui.output.lines import Lines
+from bevel_tui.output.lines import LineRenderer
 from bevel_tui.output.live import LiveView
 from bevel_tui.output.renderer import Renderer
 from bevel_tui.output.text_stream import TextStream, wants_colour
@@ -53,10 +53,10 @@ def test_who_gets_which_view(terminal):
         return type(choose(output, stdout=out or terminal(), stderr=err or terminal(), environ=environ))
 
     assert kind() is LiveView
-    assert kind(TERM="dumb") is Lines
+    assert kind(TERM="dumb") is LineRenderer
     assert kind(NO_COLOR="1") is LiveView
-    assert kind(out=io.StringIO()) is Lines
-    assert kind(err=io.StringIO()) is Lines
+    assert kind(out=io.StringIO()) is LineRenderer
+    assert kind(err=io.StringIO()) is LineRenderer
     assert kind("jsonl") is JsonLines
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.output.lines import Lines
+from bevel_tui.output.lines import LineRenderer
 from bevel_tui.output.summary import write
 from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
@@ -45,7 +45,7 @@ def matches(name: str, text: str) -> None:
 
 def said(events, **options) -> str:
     out = io.StringIO()
-    view = Lines(out, zone=UTC, **options)
+    view = LineRenderer(out, zone=UTC, **options)
     for event in events:
         view.handle(event)
     return out.getvalue()
@@ -96,7 +96,7 @@ def waiting(time: float, words: str) -> StepWaiting:
 
 def test_waiting_lines_appear_at_most_every_ten_seconds():
     out = io.StringIO()
-    view = Lines(out, zone=UTC)
+    view = LineRenderer(out, zone=UTC)
     view.handle(RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",)))
     view.handle(StepStarted(time=0, step="a", kind="release", cluster="east", release="a"))
     for time in range(1, 10):
@@ -123,7 +123,7 @@ def test_dozens_of_waits_are_counted_not_listed():
 
 def test_silence_is_broken_once_a_minute():
     out = io.StringIO()
-    view = Lines(out, zone=UTC)
+    view = LineRenderer(out, zone=UTC)
     view.handle(RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",)))
     view.handle(StepStarted(time=0, step="a", kind="release", cluster="east", release="a"))
     before = out.getvalue()
@@ -136,7 +136,7 @@ def test_silence_is_broken_once_a_minute():
 
 def test_silence_before_the_first_step_counts_no_steps():
     out = io.StringIO()
-    view = Lines(out, zone=UTC)
+    view = LineRenderer(out, zone=UTC)
     view.handle(RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",)))
     view.tick(61)
     assert out.getvalue().endswith("still     in progress\n")

@@ -11,7 +11,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import LedgerNode, PodUnavailable
+from bevel_tui.platforms.common.ledger_access import NodeAccess, PodUnavailable
 from bevel_tui.platforms.corda.ledger_reader import follow
 from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name, releases
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -45,9 +45,9 @@ async def served() -> AsyncIterator[tuple[Map, Any]]:
     target = Target("map.east.test", runner.addresses[0][1], "127.0.0.1", Dialer(), 5.0)
     endpoint: Any = SimpleNamespace(over_tls=False)
 
-    async def nodes(probe: str) -> list[LedgerNode]:
+    async def nodes(probe: str) -> list[NodeAccess]:
         assert probe == "network-map"
-        return [LedgerNode(endpoint, target)]
+        return [NodeAccess(endpoint, target)]
 
     yield content, SimpleNamespace(nodes=nodes)
     await runner.cleanup()
@@ -78,7 +78,7 @@ async def test_a_missing_node_and_notary_are_told(served: Any) -> None:
 
 
 async def test_an_unreachable_map_is_refused() -> None:
-    async def nodes(probe: str) -> list[LedgerNode]:
+    async def nodes(probe: str) -> list[NodeAccess]:
         return []
 
     with pytest.raises(PodUnavailable, match="no network map"):

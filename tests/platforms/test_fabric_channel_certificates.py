@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.platforms.common.renewal.renewal_records import Change
+from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
 from bevel_tui.platforms.fabric.renewal.renewal_channels import changeable_channels, job, read
 
 pytestmark = pytest.mark.skipif(not shutil.which("jq"), reason="no jq; run: apt-get install jq")
@@ -30,7 +30,7 @@ def msp(name: str, ca: str) -> dict[str, Any]:
     return {"values": {"MSP": {"value": {"config": {**config, "fabric_node_ous": {"admin_ou_identifier": unit}}}}}}
 
 
-def changed(change: Change, config: dict[str, Any]) -> dict[str, Any]:
+def changed(change: CertificateChange, config: dict[str, Any]) -> dict[str, Any]:
     body = job("name", "space", {}, NETWORK, FIRST, change)
     assert body is not None
     listed = body["spec"]["template"]["spec"]["containers"][0]["env"]
@@ -53,7 +53,7 @@ def test_new_ca_certificate_replaces_the_old_one_everywhere() -> None:
         both = {FIRST.name: msp(mine, ca), SECOND.name: msp(other, encoded(b"theirs"))}
         return {"groups": {"Application": {"groups": both}, "Orderer": {"groups": {FIRST.name: msp(mine, ca)}}}}
 
-    change = Change("replace", old=PEM % b"old" + b"\n", new=PEM % b"new" + b"\n")
+    change = CertificateChange("replace", old=PEM % b"old" + b"\n", new=PEM % b"new" + b"\n")
     assert changed(change, config(old)) == config(new) == changed(change, config(new))
 
 
@@ -64,10 +64,10 @@ def test_an_administrator_is_added_once_and_removed() -> None:
         listed: list[str] = found["groups"][FIRST.name]["values"]["MSP"]["value"]["config"]["admins"]
         return listed
 
-    add = Change("add", new=PEM % b"next" + b"\n")
+    add = CertificateChange("add", new=PEM % b"next" + b"\n")
     both = changed(add, changed(add, config))
     assert admins(both) == [encoded(b"admin"), encoded(b"next")]
-    assert admins(changed(Change("remove", old=PEM % b"admin"), both)) == [encoded(b"next")]
+    assert admins(changed(CertificateChange("remove", old=PEM % b"admin"), both)) == [encoded(b"next")]
 
 
 def test_revocation_lists_are_added_and_never_removed() -> None:
@@ -75,8 +75,8 @@ def test_revocation_lists_are_added_and_never_removed() -> None:
         own = {"name": f"{FIRST.name}MSP", "root_certs": [], "revocation_list": lists}
         return {"Application": [own, msp(f"{SECOND.name}MSP", "theirs")], "Orderer": own}
 
-    assert changed(Change("revoke"), config(None)) == config(["first", "second"])
-    assert changed(Change("revoke"), config(["second", "by hand"])) == config(["second", "by hand", "first"])
+    assert changed(CertificateChange("revoke"), config(None)) == config(["first", "second"])
+    assert changed(CertificateChange("revoke"), config(["second", "by hand"])) == config(["second", "by hand", "first"])
 
 
 def test_the_log_names_channels_that_did_not_take_the_change() -> None:

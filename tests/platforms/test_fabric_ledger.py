@@ -16,19 +16,19 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import LedgerNode, PodUnavailable
+from bevel_tui.platforms.common.ledger_access import NodeAccess, PodUnavailable
 from bevel_tui.platforms.fabric.ledger import ledger_reader
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
 from bevel_tui.platforms.fabric.ledger.ledger_heights import Heights, list_nodes
 from bevel_tui.platforms.fabric.ledger.ledger_reader import group_channels, names_by_msp
 from bevel_tui.platforms.fabric.ledger.ledger_script import find_command, follow_command
-from bevel_tui.platforms.fabric.steps.release_builder import View
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 
 BLOCKS = Path(__file__).parent / "fabric_blocks"
-VIEW = View(load("fabric-two-clusters"))
+VIEW = FabricView(load("fabric-two-clusters"))
 
 needs_jq = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 
@@ -210,10 +210,10 @@ class Refusing:
 
     clusters = ("east", "west")
 
-    def __init__(self, *nodes: LedgerNode) -> None:
+    def __init__(self, *nodes: NodeAccess) -> None:
         self._nodes = nodes
 
-    async def nodes(self, probe: str) -> tuple[LedgerNode, ...]:
+    async def nodes(self, probe: str) -> tuple[NodeAccess, ...]:
         return self._nodes
 
     async def lines(self, command: Any) -> AsyncGenerator[str]:
@@ -227,7 +227,7 @@ async def test_refused_pods_are_told_beside_the_heights() -> None:
         _ = [item async for item in ledger_reader.follow(VIEW.network, Refusing(), query)]
     target = Target("peer0-ops", 1, "127.0.0.1", Dialer(), 1.0)
     endpoint: Any = SimpleNamespace(service="peer0.supplychain-net:9443")
-    items = [item async for item in ledger_reader.follow(VIEW.network, Refusing(LedgerNode(endpoint, target)), query)]
+    items = [item async for item in ledger_reader.follow(VIEW.network, Refusing(NodeAccess(endpoint, target)), query)]
     problems = {(item.organization, item.problem) for item in items if isinstance(item, NodeHeight)}
     assert ("supplychain", "its blocks cannot be read: no pods here") in problems
     assert ("carrier", "its blocks cannot be read: no pods here") in problems
@@ -252,6 +252,6 @@ async def test_no_node_lags_because_the_pod_started_later():
 
     async with await asyncio.start_server(serve_metrics, "127.0.0.1", 0) as server:
         target = Target("orderer1-ops", server.sockets[0].getsockname()[1], "127.0.0.1", Dialer(), 30.0)
-        access = BusyChannel(LedgerNode(SimpleNamespace(service="orderer1.supplychain-net:9443"), target))
+        access = BusyChannel(NodeAccess(SimpleNamespace(service="orderer1.supplychain-net:9443"), target))
         entries = ledger_reader.follow(VIEW.network, access, LedgerQuery(follow=False))
         assert {entry.node: entry.height async for entry in entries} == {"peer0": 19, "orderer1": 19}

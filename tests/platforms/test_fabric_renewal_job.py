@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from bevel_tui.platforms.common.renewal.renewal_records import Node
+from bevel_tui.platforms.common.renewal.renewal_records import RenewedNode
 from bevel_tui.platforms.fabric.renewal import renewal_job
 
 CURL = """[ "$LED" != no-metrics ] || { echo '404 page not found'; exit; }
@@ -37,7 +37,9 @@ def check_orderer(folder, pod_address, channels_with_leader, *, pod_patience):
     for name, text in (("curl", CURL), ("openssl", OPENSSL)):
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
-    job = renewal_job.job("job", "net", {}, "image", [Node("orderer1", "orderer1.net", 7050, "ab", False, pod_address)])
+    job = renewal_job.job(
+        "job", "net", {}, "image", [RenewedNode("orderer1", "orderer1.net", 7050, "ab", False, pod_address)]
+    )
     (container,) = job["spec"]["template"]["spec"]["containers"]
     command = [word.replace("/tmp/", "./") for word in (*container["command"], *container["args"])]
     environment = {entry["name"]: entry["value"] for entry in container["env"]}

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.reachability.ledger_questions import Probe
+from bevel_tui.reachability.ledger_questions import ProtocolProbe
 
-PROBES: dict[str, Probe] = {
+PROBES: dict[str, ProtocolProbe] = {
     name: probe for record in PLATFORMS.values() for name, probe in record.checks().probes.items()
 }

@@ -7,7 +7,13 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.reachability.dns.external_dns import EXTERNAL_DNS_KIND, Facts, find_controllers, judge, owner_of
+from bevel_tui.reachability.dns.external_dns import (
+    EXTERNAL_DNS_KIND,
+    ExternalDnsFacts,
+    find_controllers,
+    judge,
+    owner_of,
+)
 
 ARGS = ("--source=service", "--registry=txt", "--txt-owner-id=n-east", "--domain-filter=example.com", "--provider=aws")
 OURS = "heritage=external-dns,external-dns/owner=n-east,external-dns/resource=service/gw/edge"
@@ -30,7 +36,7 @@ def deployment(
     }
 
 
-WELL = Facts(
+WELL = ExternalDnsFacts(
     "east.example.com",
     "gw/edge",
     find_controllers([deployment(*ARGS)]),
@@ -42,7 +48,7 @@ WELL = Facts(
 )
 
 
-def found(*args: str, **more: Any) -> Facts:
+def found(*args: str, **more: Any) -> ExternalDnsFacts:
     return replace(WELL, controllers=find_controllers([deployment(*args, **more)]))
 
 
@@ -89,7 +95,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("facts", "code", "status"), CASES)
-def test_each_is_told_by_its_own_code(facts: Facts, code: str | None, status: str) -> None:
+def test_each_is_told_by_its_own_code(facts: ExternalDnsFacts, code: str | None, status: str) -> None:
     verdict = judge(facts)
     assert (verdict.code, verdict.status) == (code, status)
     assert (verdict.remedy is None) == (status == "ok")
@@ -168,8 +174,10 @@ def test_what_stands_in_the_environment_counts_as_the_arguments_do() -> None:
     ],
 )
 def test_the_responsible_one_of_two_controllers_is_judged(other, responsible):
-    from bevel_tui.reachability.dns.external_dns import Controller, choose_controller
+    from bevel_tui.reachability.dns.external_dns import ExternalDnsController, choose_controller
 
-    both = [Controller("dns", name, True, ("--source=service", name), "default") for name in (other, responsible)]
+    both = [
+        ExternalDnsController("dns", name, True, ("--source=service", name), "default") for name in (other, responsible)
+    ]
     metadata = {"annotations": {"audience": "public"}}
     assert choose_controller(both, "east.test", "edge/front", metadata, is_private=False).name == responsible

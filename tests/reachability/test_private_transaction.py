@@ -11,8 +11,8 @@ from aiohttp import web
 
 from bevel_tui.platforms.ethereum.private_transaction import (
     BesuMethods,
-    Member,
     Methods,
+    PrivacyMember,
     QuorumMethods,
     choose_parties,
     prove_between,
@@ -81,9 +81,9 @@ async def sent(ledger: Ledger, methods: Methods, patience: float = 5.0) -> Check
     await site.start()
     port = runner.addresses[0][1]
 
-    def member(organization: str) -> Member:
+    def member(organization: str) -> PrivacyMember:
         target = Target(organization, port, "127.0.0.1", Dialer(), 5.0)
-        return Member(organization, NodeInterface("east", f"http://{organization}", target), key(organization))
+        return PrivacyMember(organization, NodeInterface("east", f"http://{organization}", target), key(organization))
 
     try:
         sender, recipient, third = map(member, ORGANIZATIONS)
@@ -135,8 +135,8 @@ async def test_a_refusal_names_the_manager(methods: Methods, refusal: str, cause
 
 
 def test_the_recipient_is_preferably_in_another_cluster() -> None:
-    def member(organization: str, cluster: str) -> Member:
-        return Member(organization, NodeInterface(cluster, "", Target("", 0, "", Dialer(), 1.0)), "")
+    def member(organization: str, cluster: str) -> PrivacyMember:
+        return PrivacyMember(organization, NodeInterface(cluster, "", Target("", 0, "", Dialer(), 1.0)), "")
 
     a, b, c, d = member("a", "east"), member("a", "west"), member("b", "east"), member("c", "west")
     assert choose_parties([a, b, c, d]) == (a, d, c)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.reachability.dns.wait import gate
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, Trouble, _choose_remedy
+from bevel_tui.reachability.probe_pod.cluster_paths import PodFailure, PodReport, _choose_remedy
 from bevel_tui.records import address_names
 
 
@@ -30,7 +30,7 @@ def test_domain_of_a_host_begins_with_its_address() -> None:
 
 
 def test_pods_without_an_answer_get_the_setting_against_rebind_protection() -> None:
-    wrong = [Trouble("name rpc.10-0-0-7.sslip.io", "rpc.10-0-0-7.sslip.io: no address found")]
+    wrong = [PodFailure("name rpc.10-0-0-7.sslip.io", "rpc.10-0-0-7.sslip.io: no address found")]
     remedy = _choose_remedy("inside", PodReport("east", None), "west", wrong)
     assert "private-domain: sslip.io" in remedy
 

@@ -23,7 +23,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
 
@@ -47,37 +47,37 @@ NETWORK = Network.model_validate(
 
 
 @pytest_asyncio.fixture(loop_scope="module", scope="module")
-async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Running]:
+async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[RunningSandbox]:
     async with serve([ClusterSpec("east")], speed=8, state_dir=tmp_path_factory.mktemp("ca")) as up:
         await deployed(up)
         up.conductor.world.clock.speed = 8  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         yield up
 
 
-async def deployed(running: Running) -> None:
+async def deployed(running: RunningSandbox) -> None:
     os.environ["VAULT_TOKEN"] = "root"
     options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
     last = [event async for event in api.deploy(NETWORK, options)][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
-async def renewed(running: Running, **wanted: bool) -> list[Renewal]:
+async def renewed(running: RunningSandbox, **wanted: bool) -> list[Renewal]:
     return [one async for one in api.renew(NETWORK, 90 * DAY, kubeconfig=str(running.kubeconfig), **wanted)]
 
 
-async def data(running: Running, space: str, name: str, kind: str = "Secret") -> dict[str, bytes]:
+async def data(running: RunningSandbox, space: str, name: str, kind: str = "Secret") -> dict[str, bytes]:
     async with await KubeClient.connect("east", str(running.kubeconfig)) as client:
         found = await client.get(ObjectRef("v1", kind, name, space))
     assert found is not None
     return {k: base64.b64decode(v) if kind == "Secret" else v.encode() for k, v in found["data"].items()}
 
 
-def ledgers(running: Running) -> Ledgers:
+def ledgers(running: RunningSandbox) -> Ledgers:
     found: Ledgers = running.conductor.world.ledger(Ledgers)  # type: ignore[attr-defined]
     return found
 
 
-async def test_an_interrupted_ca_renewal_keeps_its_new_certificate(running: Running) -> None:
+async def test_an_interrupted_ca_renewal_keeps_its_new_certificate(running: RunningSandbox) -> None:
     before = await data(running, "council-net", "fabric-ca-server-certs")
     stream = api.renew(NETWORK, 90 * DAY, authorities=True, kubeconfig=str(running.kubeconfig))
     async with contextlib.aclosing(stream) as told:
@@ -92,7 +92,7 @@ async def test_an_interrupted_ca_renewal_keeps_its_new_certificate(running: Runn
     assert after == {"tls.crt": cut_off["tls.crt"], "tls.key": before["tls.key"]}
 
 
-async def test_channels_hold_the_new_ca_before_any_node_restarts(running: Running) -> None:
+async def test_channels_hold_the_new_ca_before_any_node_restarts(running: RunningSandbox) -> None:
     told = [one for one in await renewed(running, authorities=True) if one.state != "due"]
     steps = [(one.state, one.role) for one in told if one.organization == "carrier"]
     assert steps[:3] == [("enrolled", "ca"), ("published", "ca"), ("renewed", "ca")]
@@ -103,7 +103,7 @@ async def test_channels_hold_the_new_ca_before_any_node_restarts(running: Runnin
         assert ledgers(running).channels["trade"].authorities[f"{organization}MSP"] == shown
 
 
-async def test_a_continued_renewal_leaves_the_new_ca_and_the_next_one_lasts_as_long(running: Running) -> None:
+async def test_a_continued_renewal_leaves_the_new_ca_and_the_next_one_lasts_as_long(running: RunningSandbox) -> None:
     stream = api.renew(NETWORK, 90 * DAY, authorities=True, kubeconfig=str(running.kubeconfig))
     async with contextlib.aclosing(stream) as told:
         async for one in told:
@@ -120,7 +120,7 @@ async def test_a_continued_renewal_leaves_the_new_ca_and_the_next_one_lasts_as_l
     assert ends[0] < ends[1] < ends[0] + timedelta(hours=1)
 
 
-async def test_every_copy_of_the_ca_certificate_is_replaced(running: Running) -> None:
+async def test_every_copy_of_the_ca_certificate_is_replaced(running: RunningSandbox) -> None:
     ca = (await data(running, "council-net", "fabric-ca-server-certs"))["tls.crt"]
     for name, keys in {"orderer1-msp": ("cacerts", "tlscacerts"), "orderer1-tls": ("cacrt",)}.items():
         held = await data(running, "council-net", name)
@@ -130,7 +130,7 @@ async def test_every_copy_of_the_ca_certificate_is_replaced(running: Running) ->
     assert (await data(running, "carrier-net", "peer0-orderer-tls-cacert", "ConfigMap"))["cacert"].strip() == ca.strip()
 
 
-async def test_channels_learn_the_new_certificate_of_an_administrator(running: Running) -> None:
+async def test_channels_learn_the_new_certificate_of_an_administrator(running: RunningSandbox) -> None:
     old = (await data(running, "council-net", "admin-msp"))["signcerts"]
     await renewed(running, authorities=True)
     new = (await data(running, "council-net", "admin-msp"))["signcerts"]
@@ -138,7 +138,7 @@ async def test_channels_learn_the_new_certificate_of_an_administrator(running: R
     assert old != new and known == {"councilMSP": {hashlib.sha256(new.strip()).hexdigest()}}
 
 
-async def test_a_vault_that_refuses_leaves_secrets_as_they_are(running: Running) -> None:
+async def test_a_vault_that_refuses_leaves_secrets_as_they_are(running: RunningSandbox) -> None:
     world = running.conductor.world  # type: ignore[attr-defined]
     before, bound = await data(running, "council-net", "fabric-ca-server-certs"), dict(world.vault)
     world.vault.clear()
@@ -148,7 +148,7 @@ async def test_a_vault_that_refuses_leaves_secrets_as_they_are(running: Running)
     assert await data(running, "council-net", "fabric-ca-server-certs") == before
 
 
-async def test_a_ca_without_its_database_still_renews(running: Running) -> None:
+async def test_a_ca_without_its_database_still_renews(running: RunningSandbox) -> None:
     ca = await data(running, "carrier-net", "fabric-ca-server-certs")
     find_database(running.conductor.world, ca["tls.crt"]).passwords.clear()  # type: ignore[attr-defined]
     before = x509.load_pem_x509_certificate((await data(running, "carrier-net", "peer0-msp"))["signcerts"])

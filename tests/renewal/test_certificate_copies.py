@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.helm.running_values import FLUX_NAME
 from bevel_tui.renewal.certificate_copies import replace_copies
 from bevel_tui.sandbox.ledger_certificates import self_signed
@@ -29,6 +29,6 @@ async def test_objects_from_git_are_named_for_the_operator() -> None:
     flux = {"metadata": {**meta, "name": "flux", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": old.decode()}}
     other = {"metadata": {**meta, "name": "other", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": "text"}}
     client = Namespace(own, flux, other)
-    access = Access("east", "east", None, client)  # type: ignore[arg-type]
+    access = ConnectedCluster("east", "east", None, client)  # type: ignore[arg-type]
     assert await replace_copies(access, "mill-net", ["ConfigMap"], old, new) == ("ConfigMap mill-net/flux",)
     assert client.changes == {"own": {"ca": new.decode()}, "flux": {"ca": new.decode()}}

@@ -20,8 +20,8 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal import replace_nodes
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
 
@@ -32,7 +32,7 @@ CONTEXT = NETWORK.clusters[0].context
 
 
 @pytest_asyncio.fixture(loop_scope="module", scope="module")
-async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Running]:
+async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[RunningSandbox]:
     """The network of the preset fabric-one-cluster, deployed 340 days ago."""
     folder: Path = tmp_path_factory.mktemp("renewal")
     domains = [cluster.domain for cluster in NETWORK.clusters if cluster.domain]
@@ -44,11 +44,11 @@ async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Run
         yield up
 
 
-async def renewed(running: Running, within: float = 90 * DAY) -> list[Renewal]:
+async def renewed(running: RunningSandbox, within: float = 90 * DAY) -> list[Renewal]:
     return [one async for one in api.renew(NETWORK, within, kubeconfig=str(running.kubeconfig))]
 
 
-async def secret(running: Running, name: str) -> dict[str, str]:
+async def secret(running: RunningSandbox, name: str) -> dict[str, str]:
     async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
         found = await client.get(ObjectRef("v1", "Secret", name, SPACE))
     assert found is not None
@@ -56,7 +56,7 @@ async def secret(running: Running, name: str) -> dict[str, str]:
     return data
 
 
-async def test_no_orderer_restarts_while_another_is_out_of_consensus(running: Running) -> None:
+async def test_no_orderer_restarts_while_another_is_out_of_consensus(running: RunningSandbox) -> None:
     channel = running.conductor.world.ledger(Ledgers).channels["allchannel"]  # type: ignore[attr-defined]
     joined = set(channel.orderers)
     before = await secret(running, "orderer1-tls")
@@ -68,7 +68,7 @@ async def test_no_orderer_restarts_while_another_is_out_of_consensus(running: Ru
     assert await secret(running, "orderer1-tls") == before
 
 
-async def test_an_interrupted_renewal_goes_on(running: Running) -> None:
+async def test_an_interrupted_renewal_goes_on(running: RunningSandbox) -> None:
     stream = api.renew(NETWORK, 90 * DAY, kubeconfig=str(running.kubeconfig))
     async with contextlib.aclosing(stream) as told:
         async for one in told:
@@ -82,7 +82,7 @@ async def test_an_interrupted_renewal_goes_on(running: Running) -> None:
     assert await api.due_renewals(NETWORK, 90 * DAY, kubeconfig=str(running.kubeconfig)) == ()
 
 
-async def test_orderers_restart_one_at_a_time_and_keep_their_keys(running: Running) -> None:
+async def test_orderers_restart_one_at_a_time_and_keep_their_keys(running: RunningSandbox) -> None:
     names = [f"fabric-orderernode-orderer{number}-0" for number in (1, 2, 3)]
     before = {name: await secret(running, name) for name in ("orderer1-msp", "orderer1-tls", "admin-msp")}
     away: list[set[str]] = []
@@ -113,7 +113,9 @@ async def test_orderers_restart_one_at_a_time_and_keep_their_keys(running: Runni
         assert new != old
 
 
-async def test_failed_node_gets_its_old_certificate_back(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_failed_node_gets_its_old_certificate_back(
+    running: RunningSandbox, monkeypatch: pytest.MonkeyPatch
+) -> None:
     troubles = running.conductor.world.troubles  # type: ignore[attr-defined]
     before = await secret(running, "peer0-tls")
     states = []
@@ -127,7 +129,7 @@ async def test_failed_node_gets_its_old_certificate_back(running: Running, monke
             if one.name == "peer0":
                 states.append(one.state)
             if states[-1:] == ["enrolled"]:
-                troubles.strike("test", Trouble("run", lines=("panic: no",)), f"{SPACE}/fabric-peernode-peer0-0")
+                troubles.strike("test", FaultEffect("run", lines=("panic: no",)), f"{SPACE}/fabric-peernode-peer0-0")
     troubles.heal("test")
     assert failed.value.code is Code.STEP_FAILED and "was not ready" in failed.value.message
     assert states[-2:] == ["enrolled", "restored"]

@@ -7,14 +7,14 @@ import pytest
 
 from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.platforms.common.renewal.renewal_records import Identity
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.renewal import node_replacements
 
 
 def make_lane(name):
     organization = SimpleNamespace(name=name, leads={})
-    return [(organization, Identity(f"{name}-peer{number}", "", "peer", ()), None) for number in range(2)]
+    return [(organization, EnrolledIdentity(f"{name}-peer{number}", "", "peer", ()), None) for number in range(2)]
 
 
 async def test_failed_node_ends_other_lanes_after_their_node(monkeypatch):

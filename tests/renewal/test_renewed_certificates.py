@@ -6,7 +6,7 @@ import base64
 
 import pytest
 
-from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, HeldCertificate, Node, find_refusal
+from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, HeldCertificate, RenewedNode, find_refusal
 from bevel_tui.platforms.fabric.renewal.plan_renewal import identities, job, read
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
@@ -63,7 +63,10 @@ def test_the_log_is_read_without_other_lines() -> None:
 
 
 def test_the_job_mounts_no_key_of_the_ca() -> None:
-    tasks = [Enrolment(0, "orderer1.org", "", "orderer1-msp", "signcerts", "keystore"), Node("orderer1", "o", 7050)]
+    tasks = [
+        Enrolment(0, "orderer1.org", "", "orderer1-msp", "signcerts", "keystore"),
+        RenewedNode("orderer1", "o", 7050),
+    ]
     spec = job("renewal", "org", {}, "image", tasks, ca_host="ca.org")["spec"]["template"]["spec"]
     ca = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
     assert ca["items"] == [{"key": "tls.crt", "path": "tls.crt"}]

@@ -23,7 +23,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import create_authority
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.renewal.test_next_year import ethereum
 
 pytestmark = pytest.mark.sandbox
@@ -32,7 +32,7 @@ Found = Mapping[tuple[str, str], dict[str, bytes]]
 
 
 @asynccontextmanager
-async def deployed(network: Network, folder: Path, age: float) -> AsyncIterator[Running]:
+async def deployed(network: Network, folder: Path, age: float) -> AsyncIterator[RunningSandbox]:
     """The network with certificates that are so many days old."""
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
     contexts = [ClusterSpec(cluster.context) for cluster in network.clusters]
@@ -44,7 +44,7 @@ async def deployed(network: Network, folder: Path, age: float) -> AsyncIterator[
         yield up
 
 
-async def tls_secrets(network: Network, running: Running) -> Found:
+async def tls_secrets(network: Network, running: RunningSandbox) -> Found:
     found = {}
     for org in network.organizations:
         context = network.cluster(org.cluster).context
@@ -56,7 +56,7 @@ async def tls_secrets(network: Network, running: Running) -> Found:
     return found
 
 
-async def renewed(network: Network, running: Running) -> list[Renewal]:
+async def renewed(network: Network, running: RunningSandbox) -> list[Renewal]:
     return [one async for one in api.renew(network, 90 * DAY, kubeconfig=str(running.kubeconfig))]
 
 
@@ -65,7 +65,7 @@ def lasts(data: Mapping[str, bytes]) -> int:
     return (pem.not_valid_after_utc - pem.not_valid_before_utc).days
 
 
-async def database(network: Network, running: Running) -> dict[str, bytes]:
+async def database(network: Network, running: RunningSandbox) -> dict[str, bytes]:
     first = network.organizations[0]
     async with await KubeClient.connect(network.cluster(first.cluster).context, str(running.kubeconfig)) as client:
         found = await client.get(ObjectRef("v1", "Secret", f"{first.name}-certs", namespace_of(network, first)))
@@ -73,7 +73,7 @@ async def database(network: Network, running: Running) -> dict[str, bytes]:
     return {key: base64.b64decode(value) for key, value in found["data"].items()}
 
 
-async def change(network: Network, running: Running, data: Mapping[str, bytes]) -> None:
+async def change(network: Network, running: RunningSandbox, data: Mapping[str, bytes]) -> None:
     first = network.organizations[0]
     body = {"data": {key: base64.b64encode(value).decode() for key, value in data.items()}}
     async with await KubeClient.connect(network.cluster(first.cluster).context, str(running.kubeconfig)) as client:

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.deploy.ledger_access import ClusterLedger
 from bevel_tui.ledger.read_ledger import follow_ledger, open_entry
 from bevel_tui.network.load import load
@@ -25,7 +25,7 @@ async def test_a_transaction_appears_within_two_seconds(rehearse: Any) -> None:
         await run.run()
         network, kubeconfig = load("fabric-chaincode"), str(run.box.kubeconfig)
         accesses = {
-            name: Access(name, context, run.box.kubeconfig, run.box.clients[context])
+            name: ConnectedCluster(name, context, run.box.kubeconfig, run.box.clients[context])
             for name, context in run.contexts.items()
         }
         sending = None

@@ -30,7 +30,7 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.faults.namespace_faults import SPACES
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fault import Fault
 from tests.virtual import play
 
@@ -227,7 +227,7 @@ async def follow(
 
 
 @asynccontextmanager
-async def sandbox(tmp_path: Path, *names: str) -> AsyncIterator[tuple[Running, dict[str, KubeClient]]]:
+async def sandbox(tmp_path: Path, *names: str) -> AsyncIterator[tuple[RunningSandbox, dict[str, KubeClient]]]:
     async with serve([ClusterSpec(name) for name in names], state_dir=tmp_path / "state") as running:
         clients = {name: await KubeClient.connect(name, str(running.kubeconfig)) for name in names}
         yield running, clients

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.ledger.read_ledger import follow_ledger, open_entry
 from bevel_tui.platforms.indy.simulated.programs import Pools
@@ -22,7 +22,9 @@ pytestmark = pytest.mark.sandbox
 
 async def proof(run: Any, *clusters: str) -> CheckResult:
     box, contexts = run.box, run.contexts
-    access = {c: Access(c, contexts[c], box.kubeconfig, box.clients[contexts[c]]) for c in clusters or contexts}
+    access = {
+        c: ConnectedCluster(c, contexts[c], box.kubeconfig, box.clients[contexts[c]]) for c in clusters or contexts
+    }
     return await prove(run.network, ClusterPods(run.network, access))
 
 

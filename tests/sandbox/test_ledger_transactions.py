@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.platforms.registry import platform
@@ -43,7 +43,8 @@ async def prove(run: Rehearsal, *clusters: str) -> CheckResult:
     """What the platform's transaction proves, for a user of these clusters."""
     own = {name: run.contexts[name] for name in clusters or run.contexts}
     accesses = {
-        name: Access(name, context, run.box.kubeconfig, run.box.clients[context]) for name, context in own.items()
+        name: ConnectedCluster(name, context, run.box.kubeconfig, run.box.clients[context])
+        for name, context in own.items()
     }
     send = platform(run.network.platform.type).checks().pod_transaction
     assert send is not None

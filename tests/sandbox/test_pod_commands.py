@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.pod_commands import PodCommand
-from bevel_tui.records.restricted_job import Volume
+from bevel_tui.records.restricted_job import JobVolume
 from bevel_tui.records.steps import ObjectRef
 
 pytestmark = pytest.mark.sandbox
@@ -21,12 +21,14 @@ COMMAND = PodCommand(
     role="greeting",
     image="ghcr.io/hyperledger/bevel-alpine:latest",
     script="echo hello",
-    mounts=(Volume("key", "/keys", {"secret": {"secretName": "greeting", "optional": True}}),),
+    mounts=(JobVolume("key", "/keys", {"secret": {"secretName": "greeting", "optional": True}}),),
 )
 
 
 def pods(box: Any) -> ClusterPods:
-    return ClusterPods(load("besu-one-cluster"), {"east": Access("east", "east", box.kubeconfig, box.clients["east"])})
+    return ClusterPods(
+        load("besu-one-cluster"), {"east": ConnectedCluster("east", "east", box.kubeconfig, box.clients["east"])}
+    )
 
 
 async def test_a_command_answers_with_its_log_and_leaves_no_job(box: Any) -> None:

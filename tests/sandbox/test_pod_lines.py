@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.deploy.ledger_access import ClusterLedger
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.ledger_access import PodUnavailable
@@ -24,7 +24,7 @@ COMMAND = PodCommand(
 
 def ledger(box: Any, program: Any) -> ClusterLedger:
     box.world.programs = {**box.world.programs, "role counting": program}
-    access = Access("east", "east", box.kubeconfig, box.clients["east"])
+    access = ConnectedCluster("east", "east", box.kubeconfig, box.clients["east"])
     return ClusterLedger(load("besu-one-cluster"), None, {"east": access})
 
 

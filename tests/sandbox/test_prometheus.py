@@ -25,7 +25,7 @@ from bevel_tui.network.load import parse
 from bevel_tui.platforms.ethereum.simulated.services import answer_metrics
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.services import selected_pods
 from tests.tools.edges import free_ports, running
@@ -80,7 +80,7 @@ def describe_endpoints(site: Any) -> list[dict[str, Any]]:
 
 
 @contextlib.asynccontextmanager
-async def pods_on_loopback(sandbox: Running, context: str) -> AsyncIterator[int]:
+async def pods_on_loopback(sandbox: RunningSandbox, context: str) -> AsyncIterator[int]:
     """Serve the list of endpoints at ``/endpoints``, and the pods at ``/<address of the pod>:<port>/<path>``."""
     world = sandbox.conductor.world  # type: ignore[attr-defined]
     site = world.sites[context]

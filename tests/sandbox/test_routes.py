@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.platforms.common.simulated.jobs import named_objects
 from bevel_tui.records.gateways.routes import covers_host
-from bevel_tui.sandbox.gateway.routes import Target, service_target
+from bevel_tui.sandbox.gateway.routes import RouteBackend, service_target
 
 
 @pytest.mark.parametrize(
@@ -28,14 +28,14 @@ def test_hosts(pattern: str, host: str, fits: bool) -> None:
 @pytest.mark.parametrize(
     ("text", "target"),
     [
-        ("http://besu-node-v.ns:8545", Target("ns", "besu-node-v", 8545)),
-        ("besu-node-v.ns:8546", Target("ns", "besu-node-v", 8546)),
-        ("svc", Target("here", "svc", 80)),
-        ("https://svc.other", Target("other", "svc", 443, tls=True)),
-        ("svc.other.svc.cluster.local:1", Target("other", "svc", 1)),
+        ("http://besu-node-v.ns:8545", RouteBackend("ns", "besu-node-v", 8545)),
+        ("besu-node-v.ns:8546", RouteBackend("ns", "besu-node-v", 8546)),
+        ("svc", RouteBackend("here", "svc", 80)),
+        ("https://svc.other", RouteBackend("other", "svc", 443, tls=True)),
+        ("svc.other.svc.cluster.local:1", RouteBackend("other", "svc", 1)),
     ],
 )
-def test_service_addresses(text: str, target: Target) -> None:
+def test_service_addresses(text: str, target: RouteBackend) -> None:
     assert service_target(text, "here") == target
 
 

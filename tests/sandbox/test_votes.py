@@ -13,7 +13,7 @@ import yaml
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.simulated import programs as votes
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger, Node
+from bevel_tui.platforms.ethereum.simulated.chain import Ledger, SimulatedNode
 from bevel_tui.platforms.ethereum.simulated.programs import extra_data, new_key
 
 
@@ -31,7 +31,7 @@ def chain() -> Any:
     world: Any = SimpleNamespace(
         clock=Clock(), sites={}, mounted={}, ledgers={}, rpc=None, troubles=SimpleNamespace(listeners=[])
     )
-    nodes = [Node(None, {}, key, genesis, ()) for key in keys]  # type: ignore[arg-type]
+    nodes = [SimulatedNode(None, {}, key, genesis, ()) for key in keys]  # type: ignore[arg-type]
     return Ledger(world), nodes
 
 

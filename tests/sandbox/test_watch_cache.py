@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.sandbox.workloads import watch_cache
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 
 class FailingServer:
@@ -34,7 +34,7 @@ class FailingServer:
 @pytest.mark.parametrize("status", [0, 429, 500, 504])
 async def test_watch_is_opened_again_after_an_error(status: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch_cache, "AWAY", 0.0)
-    view = View(cast("KubeClient", FailingServer(ApiError(status, "", "etcdserver: request timed out"))))
+    view = WatchCache(cast("KubeClient", FailingServer(ApiError(status, "", "etcdserver: request timed out"))))
     await view.start()
     try:
         async with asyncio.timeout(10):

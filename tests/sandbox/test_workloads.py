@@ -459,7 +459,7 @@ async def test_requests_are_repeated_while_the_api_server_restarts(monkeypatch: 
         return obj
 
     client, view = SimpleNamespace(create=create), SimpleNamespace(put=seen.append)
-    assert await hands.Hands(client, view).create({"kind": "Pod"}) == {"kind": "Pod"}  # type: ignore[arg-type]
+    assert await hands.ClusterWriter(client, view).create({"kind": "Pod"}) == {"kind": "Pod"}  # type: ignore[arg-type]
     assert seen == [{"kind": "Pod"}]
 
 
@@ -489,7 +489,7 @@ async def test_cache_is_complete_after_a_watch_ended(box: Box, monkeypatch: pyte
                     ended.set()
                     raise ApiError(0, "Unreachable", "https://127.0.0.1 does not answer")
 
-    view = watch_cache.View(Ending())  # type: ignore[arg-type]
+    view = watch_cache.WatchCache(Ending())  # type: ignore[arg-type]
     monkeypatch.setattr(watch_cache, "AWAY", 0.0)
     await view.start()
 

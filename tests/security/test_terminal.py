@@ -19,7 +19,7 @@ from pydantic import ValidationError
 from bevel_tui.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.output import changes, checks, errors, junit, live, summary
 from bevel_tui.output.jsonl import JsonLines
-from bevel_tui.output.lines import Lines
+from bevel_tui.output.lines import LineRenderer
 from bevel_tui.output.live import frame
 from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.errors import BevelError, Code
@@ -88,7 +88,7 @@ def harmless(text: str, *, colour: bool = False) -> None:
 @pytest.mark.parametrize("colour", [False, True])
 def test_lines_and_summary(story: list[AnyEvent], colour: bool) -> None:
     out = io.StringIO()
-    view = Lines(out, colour=colour, zone=UTC)
+    view = LineRenderer(out, colour=colour, zone=UTC)
     for event in story:
         view.handle(event)
     view.close()

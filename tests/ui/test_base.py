@@ -27,7 +27,7 @@ from bevel_tui.ui.deployment.session import Session
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.help_screen import HelpScreen
 from bevel_tui.ui.jump_mode import JumpScreen, make_labels
-from bevel_tui.ui.palette import Command
+from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.footer import KeyFooter
 from tests.stories import T0
@@ -55,7 +55,7 @@ class Sample(BaseScreen):
         self.header.simulated = True
 
     def commands(self):
-        yield Command("Do the special thing", "Nobody knows what", lambda: self.went.append("special"))
+        yield PaletteCommand("Do the special thing", "Nobody knows what", lambda: self.went.append("special"))
 
     def unsaved(self) -> str | None:
         return self.lost

@@ -86,7 +86,7 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
         ("next?", "save"),
     )
     outcome = plain.run(setup, person, sandbox=True)
-    assert outcome == plain.Outcome("saved", Path("fabric-network.yaml"))
+    assert outcome == plain.WizardOutcome("saved", Path("fabric-network.yaml"))
     network = load.load("fabric-network.yaml")
     assert network.platform.type == "fabric" and network.gateway.type == "haproxy"
     assert [c.domain for c in network.clusters] == ["east.acme.org", "west-admin.acme.org"]
@@ -107,7 +107,7 @@ def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
     person = Person(
         ("Which clusters", ["kind-lab"]), ("next?", "clusters"), ("Change advanced settings", True), ("next?", "leave")
     )
-    assert plain.run(setup, person, sandbox=False) == plain.Outcome("left")
+    assert plain.run(setup, person, sandbox=False) == plain.WizardOutcome("left")
     assert "Provider" in person.asked and "StorageClass" in person.asked
     assert "Chain ID" not in person.asked
     assert setup.draft.judge().network is not None
@@ -149,7 +149,7 @@ def test_a_network_yaml_is_imported(setup: Setup, tmp_path: Path) -> None:
         ("next?", "save"),
         ("Preset file", "imported.yaml"),
     )
-    assert plain.run(setup, person, sandbox=True) == plain.Outcome("saved", Path("imported.yaml"))
+    assert plain.run(setup, person, sandbox=True) == plain.WizardOutcome("saved", Path("imported.yaml"))
     imported = api.import_network_yaml(Path("network.yaml"))
     assert load.load("imported.yaml") == imported.network
     heard = "\n".join(person.heard)

@@ -17,7 +17,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kube.client import KubeClient
 from bevel_tui.sandbox.assembly import Conductor
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
@@ -97,7 +97,7 @@ def state(step: str) -> Callable[[RunView], str]:
     return lambda view: view.steps[step].state if step in view.steps else "planned"
 
 
-async def namespaces(clusters: Running, context: str) -> set[str]:
+async def namespaces(clusters: RunningSandbox, context: str) -> set[str]:
     client = await KubeClient.connect(context, str(clusters.kubeconfig))
     try:
         found = await client.list("v1", "Namespace")

@@ -9,12 +9,12 @@ from bevel_tui import api
 from bevel_tui.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone
-from bevel_tui.views.drawing import ClusterBox, Drawing, Node, OrganizationBox, Part, Phase, draw, name_role
+from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
-from bevel_tui.views.review_changes import Comparison, list_cluster_changes, list_preset_changes
+from bevel_tui.views.review_changes import PresetComparison, list_cluster_changes, list_preset_changes
 from bevel_tui.views.run_drawing import describe_run
 from bevel_tui.views.run_panels import draw_needs
 from bevel_tui.views.state import RunView
@@ -34,7 +34,7 @@ def plain(lines: list[Line]) -> list[str]:
 
 def network_of(count: int, *, with_phases: bool = False) -> Drawing:
     phases = tuple(Phase(title, "ok", "a note") for title in PHASES) if with_phases else ()
-    nodes = (*[Node("orderer", "ok")] * 3, Node("peer", "failed"))
+    nodes = (*[DrawnNode("orderer", "ok")] * 3, DrawnNode("peer", "failed"))
     clusters = tuple(
         ClusterBox(
             f"c{i}",
@@ -62,7 +62,7 @@ def test_every_cluster_is_named_and_nothing_overflows(count: int) -> None:
             lines = plain(picture.lines)
             assert len(lines) <= height and max(map(cell_len, lines)) <= width, (width, height)
             for number in range(count):
-                rows, _ = picture.places[Part(f"c{number}")]
+                rows, _ = picture.places[DrawingPart(f"c{number}")]
                 assert f"c{number}" in lines[rows.start], (width, height)
 
 
@@ -75,8 +75,8 @@ def test_eight_clusters_are_boxes_on_a_small_terminal() -> None:
 def test_a_cell_leads_to_the_organization_that_it_shows() -> None:
     picture = draw(network_of(3), Canvas(138, 40))
     row, line = next((row, line) for row, line in enumerate(plain(picture.lines)) if "org2" in line)
-    assert picture.find_part(line.index("org2"), row) == Part("c2", "org2")
-    assert picture.find_part(line.index("org2"), 0) == Part("c2")
+    assert picture.find_part(line.index("org2"), row) == DrawingPart("c2", "org2")
+    assert picture.find_part(line.index("org2"), 0) == DrawingPart("c2")
 
 
 @pytest.mark.parametrize(
@@ -129,7 +129,7 @@ def test_only_the_node_with_the_fault_is_marked() -> None:
     snapshot = image_gone()
     diagnosis = api.diagnose(snapshot)
     east, west = describe_snapshot(snapshot, overview(snapshot, diagnosis), diagnosis).clusters
-    assert east.organizations[0].nodes == (*[Node("validator", "ok")] * 4, Node("member", "failed"))
+    assert east.organizations[0].nodes == (*[DrawnNode("validator", "ok")] * 4, DrawnNode("member", "failed"))
     assert (east.state, west.state) == ("failed", "ok")
 
 
@@ -144,7 +144,9 @@ def test_changes_are_named_as_the_user_made_them() -> None:
     assert rows.keys() == {("+", "channel channel"), ("~", "carrier: peers"), ("~", "dns.mode")}
     assert rows["~", "dns.mode"] == "manual → external-dns"
     changes = [Change("west/carrier-net/peer0", "upgrade", ""), Change("west/carrier-net/peer6", "install", "", "add")]
-    assert [tuple(row) for row in list_cluster_changes(Comparison(after_change, before, Preview(changes=changes)))] == [
+    assert [
+        tuple(row) for row in list_cluster_changes(PresetComparison(after_change, before, Preview(changes=changes)))
+    ] == [
         ("+", "carrier", "installs peer6"),
         ("~", "carrier", "updates peer0"),
     ]

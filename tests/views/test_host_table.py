@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.reachability.check_kind import category_of
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
-from bevel_tui.reachability.probe_pod.script import ProbeLog, Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import draw_table, state_answer
@@ -85,7 +85,9 @@ def test_cells_are_pending_while_the_checks_run():
 
 def test_a_pod_opens_a_port_once_for_all_names():
     log = ProbeLog({A: (GATEWAY,), B: (GATEWAY,), "c.west.test": ()}, {(A, 443, GATEWAY): "timeout"})
-    facts = describe_hosts([Question(A), Question(B), Question("c.west.test")], log, {A: {443}, B: {443}}, {})
+    facts = describe_hosts(
+        [HostQuestion(A), HostQuestion(B), HostQuestion("c.west.test")], log, {A: {443}, B: {443}}, {}
+    )
     rows = list_rows([check("cluster-path", "east -> west", "failed", vantage="east", facts=facts)], "east")
     assert sorted(rows) == [
         (A, "failed", "ok", "failed", "skipped"),

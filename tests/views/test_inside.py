@@ -7,7 +7,7 @@ from dataclasses import replace
 from bevel_tui import api
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.overview import Place, places
+from bevel_tui.views.overview import OverviewPlace, places
 from bevel_tui.views.release_tree import ReleaseRow, releases
 from tests.ui.dashboard.recorded import POD, healthy, image_gone
 
@@ -17,7 +17,7 @@ def inside(snapshot: Snapshot, diagnosis: Diagnosis | None = None) -> dict[str |
     return {row.name: row for row in found}
 
 
-def home(snapshot: Snapshot) -> Place:
+def home(snapshot: Snapshot) -> OverviewPlace:
     return places(snapshot, "east")[0]
 
 
@@ -92,4 +92,4 @@ def test_what_somebody_misses_stands_where_it_should_be() -> None:
 
 
 def test_an_unknown_cluster_has_nothing_inside() -> None:
-    assert releases(healthy(), Diagnosis(), Place("nowhere", "n", None, ("a",))) == ()
+    assert releases(healthy(), Diagnosis(), OverviewPlace("nowhere", "n", None, ("a",))) == ()

@@ -11,7 +11,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views import release_tree
-from bevel_tui.views.object_health import Health
+from bevel_tui.views.object_health import ObjectHealth
 from bevel_tui.views.overview import Overview, belongs, matrix, overview, places, worst
 from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
 
@@ -79,7 +79,7 @@ def test_releases_that_may_not_be_read_are_unknown() -> None:
     supplychain = known.clusters[0].organizations[0]
     assert (supplychain.state, supplychain.releases) == ("unknown", (0, 0))
     rows = release_tree.releases(replace(snapshot, clusters=(blind,)), Diagnosis(), supplychain.place)
-    assert {row.health for row in rows if row.name} == {Health("ok", "release not readable")}
+    assert {row.health for row in rows if row.name} == {ObjectHealth("ok", "release not readable")}
 
 
 def test_unstarted_releases_are_absent_and_partial_ones_are_pending() -> None:

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from pydantic import TypeAdapter
 
 from bevel_tui.output.jsonl import JsonLines
-from bevel_tui.output.lines import Lines
+from bevel_tui.output.lines import LineRenderer
 from bevel_tui.output.live import frame
 from bevel_tui.output.summary import write
 from bevel_tui.output.text_stream import TextStream
@@ -178,7 +178,7 @@ def test_the_property_covers_every_kind_of_event():
 @given(st.lists(EVENTS, max_size=15))
 def test_no_sequence_of_events_breaks_a_view(events):
     out, view = io.StringIO(), RunView()
-    lines, jsonl = Lines(out, zone=UTC), JsonLines(out)
+    lines, jsonl = LineRenderer(out, zone=UTC), JsonLines(out)
     for event in events:
         for renderer in (lines, jsonl):
             renderer.handle(event)

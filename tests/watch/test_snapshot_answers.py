@@ -11,7 +11,7 @@ from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.watch.check_answers import Answers
+from bevel_tui.watch.check_answers import CheckAnswers
 from tests.diagnosis import broken_networks
 from tests.virtual import play
 
@@ -25,7 +25,7 @@ def result(status: CheckStatus, host: str = "a.example.test") -> CheckResult:
 
 def test_failures_count_only_when_they_were_asked_after_the_work() -> None:
     moment = 0.0
-    answers = Answers(lambda: moment)
+    answers = CheckAnswers(lambda: moment)
 
     def asked(at: float, status: CheckStatus = "failed") -> None:
         nonlocal moment

@@ -27,7 +27,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-from bevel_tui.sandbox.process import ClusterSpec, Running, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.watch import watch_one_cluster
 from bevel_tui.watch.release_and_vault_details import read_releases
 from bevel_tui.watch.watch import Watching, WatchScope, take_snapshot
@@ -39,18 +39,18 @@ SPACE = "supplychain-bes"
 
 
 @pytest.fixture
-async def east(tmp_path: Path) -> AsyncIterator[Running]:
+async def east(tmp_path: Path) -> AsyncIterator[RunningSandbox]:
     """One simulated cluster under the context that the preset besu-one-cluster names."""
     context = api.load("besu-one-cluster").clusters[0].context
     async with serve([ClusterSpec(context)], speed=50, state_dir=tmp_path / "state") as running:
         yield running
 
 
-def context_of(running: Running) -> str:
+def context_of(running: RunningSandbox) -> str:
     return next(iter(running.clusters))
 
 
-async def create(running: Running, *objects: dict[str, Any]) -> None:
+async def create(running: RunningSandbox, *objects: dict[str, Any]) -> None:
     async with await KubeClient.connect(context_of(running), str(running.kubeconfig)) as client:
         for obj in objects:
             await client.create(obj)
@@ -70,7 +70,7 @@ def config_map(name: str, space: str) -> dict[str, Any]:
 
 
 @pytest.mark.sandbox
-async def test_a_dead_cluster_keeps_no_other_waiting(east: Running, tmp_path: Path) -> None:
+async def test_a_dead_cluster_keeps_no_other_waiting(east: RunningSandbox, tmp_path: Path) -> None:
     config = yaml.safe_load(east.kubeconfig.read_text())
     dead = json.loads(json.dumps(config["clusters"][0]))
     dead["name"], dead["cluster"]["server"] = "dead", "https://127.0.0.1:1"
@@ -132,7 +132,7 @@ async def test_missing_and_empty_kubeconfig_files_are_named(tmp_path: Path, monk
 
 
 @pytest.mark.sandbox
-async def test_a_context_that_is_not_there_is_said_at_once(east: Running) -> None:
+async def test_a_context_that_is_not_there_is_said_at_once(east: RunningSandbox) -> None:
     with pytest.raises(BevelError) as wrong:
         await api.snapshot(contexts=["nowhere"], kubeconfig=str(east.kubeconfig))
     assert wrong.value.code is Code.CONTEXT_UNKNOWN
@@ -157,7 +157,7 @@ async def test_no_usable_cluster_is_told_as_that(tmp_path: Path) -> None:
 
 
 @pytest.mark.sandbox
-async def test_a_network_of_a_newer_version_is_named(east: Running) -> None:
+async def test_a_network_of_a_newer_version_is_named(east: RunningSandbox) -> None:
     network = api.load("besu-one-cluster")
     document = inventory.document(network.name, f"{dump(network)}future: {{x: 1}}\n", "plan", "east")
     async with await KubeClient.connect(context_of(east), str(east.kubeconfig)) as client:
@@ -168,7 +168,7 @@ async def test_a_network_of_a_newer_version_is_named(east: Running) -> None:
         await api.snapshot(kubeconfig=str(east.kubeconfig))
 
 
-async def test_snapshot_expects_the_objects_of_a_grown_network(east: Running) -> None:
+async def test_snapshot_expects_the_objects_of_a_grown_network(east: RunningSandbox) -> None:
     """The CLI of a Fabric organization stays beside the peer that was its last one."""
     document = yaml.safe_load(dump(api.load("fabric-one-cluster")))
     document["clusters"][0]["context"] = context_of(east)
@@ -187,7 +187,7 @@ async def test_snapshot_expects_the_objects_of_a_grown_network(east: Running) ->
 
 
 @pytest.mark.sandbox
-async def test_snapshot_with_one_readable_namespace_lists_the_others(east: Running, tmp_path: Path) -> None:
+async def test_snapshot_with_one_readable_namespace_lists_the_others(east: RunningSandbox, tmp_path: Path) -> None:
     server = cast("SimulatedCluster", east.clusters[context_of(east)])
     user = server.add_user("guest")
     rules = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "list", "watch"]}]
@@ -221,7 +221,7 @@ async def test_snapshot_with_one_readable_namespace_lists_the_others(east: Runni
 
 
 @pytest.mark.sandbox
-async def test_clusters_of_others_need_no_context(east: Running) -> None:
+async def test_clusters_of_others_need_no_context(east: RunningSandbox) -> None:
     network = api.load("besu-two-clusters")
     contexts = (context_of(east), "nowhere")
     clusters = [c.model_copy(update={"context": at}) for c, at in zip(network.clusters, contexts, strict=True)]
@@ -233,7 +233,7 @@ async def test_clusters_of_others_need_no_context(east: Running) -> None:
 
 
 @pytest.fixture
-async def pair(tmp_path: Path) -> AsyncIterator[tuple[Running, dict[str, Path]]]:
+async def pair(tmp_path: Path) -> AsyncIterator[tuple[RunningSandbox, dict[str, Path]]]:
     """Two simulated clusters with the inventory of besu-two-clusters. Each has a kubeconfig whose context is `default`,
     as those of k3s."""
     network = api.load("besu-two-clusters")
@@ -256,7 +256,7 @@ def uids(snapshot: Snapshot) -> dict[str, str]:
 
 @pytest.mark.sandbox
 async def test_clusters_are_known_by_identity_not_by_context(
-    pair: tuple[Running, dict[str, Path]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    pair: tuple[RunningSandbox, dict[str, Path]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     running, files = pair
     network = api.load("besu-two-clusters")
@@ -297,7 +297,7 @@ async def test_clusters_are_known_by_identity_not_by_context(
 
 
 @pytest.mark.sandbox
-async def test_foreign_namespaces_are_not_kept_and_kinds_may_come_later(east: Running) -> None:
+async def test_foreign_namespaces_are_not_kept_and_kinds_may_come_later(east: RunningSandbox) -> None:
     await create(
         east, namespace(SPACE), namespace("foreign"), config_map("ours", SPACE), config_map("theirs", "foreign")
     )
@@ -352,7 +352,7 @@ async def test_foreign_namespaces_are_not_kept_and_kinds_may_come_later(east: Ru
 
 
 @pytest.mark.sandbox
-async def test_namespace_selects_networks_as_their_member_sees_them(east: Running) -> None:
+async def test_namespace_selects_networks_as_their_member_sees_them(east: RunningSandbox) -> None:
     """`-n` without a preset: the inventory tells of the network, and its other organizations are others' business."""
     network = api.load("besu-two-clusters")
     homes = ("supplychain-bes", "carrier-bes")

@@ -10,7 +10,7 @@ import contextlib
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
-from bevel_tui.backup.decide.restore_conflicts import Identity, contradicts, identity_of
+from bevel_tui.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
 from bevel_tui.backup.encrypted_backup_file import Backup
 from bevel_tui.kube.permit import Permit
 from bevel_tui.network.history import of_data
@@ -107,7 +107,7 @@ def _read_saved_records(backup: Backup) -> StoredHistory:
     return records.get(backup.network, StoredHistory())
 
 
-def _read_identity(backup: Backup) -> Identity | None:
+def _read_identity(backup: Backup) -> OrganizationIdentity | None:
     """None if the backup has no preset that this version can read."""
     with contextlib.suppress(BevelError):
         return identity_of(read_deployed_network(backup), backup.organization)

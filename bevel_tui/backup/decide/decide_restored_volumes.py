@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from bevel_tui.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.backup.decide.storage_classes import assign_cluster_classes, list_temporary_classes
-from bevel_tui.backup.encrypted_backup_file import Backup, Volume
+from bevel_tui.backup.encrypted_backup_file import Backup, SavedVolume
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.running import Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.release_steps import secret_steps
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import ObjectRef, SecretStep
 class RestoredVolumes:
     """`missing` includes the volumes that an interrupted restore has not filled. `notes` describe those that stay."""
 
-    missing: tuple[Volume, ...]
+    missing: tuple[SavedVolume, ...]
     temporary_classes: tuple[Object, ...]
     #: the missing Secret with the login of a private registry. The pod that fills volumes needs it before the deployment
     pull_secrets: tuple[SecretStep, ...]
@@ -59,7 +59,7 @@ def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
     return [step for step in secret_steps(network, org) if step.name == network.registry.pull_secret]
 
 
-def _describe_existing_volume(volume: Volume, claim: Object) -> str:
+def _describe_existing_volume(volume: SavedVolume, claim: Object) -> str:
     if RESTORED in get_annotations(claim):
         return f"{volume.name} was already restored and is left unchanged"
     return (

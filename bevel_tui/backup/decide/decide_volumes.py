@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any, Literal
 
 from bevel_tui.backup.decide.volume_nodes import VolumeNode, list_volume_nodes
-from bevel_tui.backup.encrypted_backup_file import Volume
+from bevel_tui.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
@@ -49,7 +49,7 @@ class NodeCopy:
     """The volumes of one node, by claim. `snapshot_classes` is None if their files are copied."""
 
     node: VolumeNode
-    volumes: Mapping[str, Volume]
+    volumes: Mapping[str, SavedVolume]
     snapshot_classes: Mapping[str, str] | None
 
 
@@ -165,7 +165,7 @@ def _find_driver(running: Running, cluster: str, claim: Object) -> str:
     return str((get_spec(volume or {}).get("csi") or {}).get("driver") or "")
 
 
-def _describe_volume(running: Running, node: VolumeNode, claim: Object) -> Volume:
+def _describe_volume(running: Running, node: VolumeNode, claim: Object) -> SavedVolume:
     """The claim without its binding to a volume or a machine, so that it can be created again, and its class."""
     spec, metadata = get_spec(claim), _select_metadata(claim)
     mark = volume_marks.read_mark(
@@ -176,7 +176,7 @@ def _describe_volume(running: Running, node: VolumeNode, claim: Object) -> Volum
     kept = _select_fields(spec, ("accessModes", "resources", "storageClassName", "volumeMode"))
     name = spec.get("storageClassName")
     storage_class = _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name)) if name else None
-    return Volume(
+    return SavedVolume(
         release=node.release,
         claim={"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": kept},
         storage_class=None

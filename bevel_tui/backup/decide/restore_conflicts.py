@@ -27,7 +27,7 @@ _CONTROLLERS = ("istio.io/config", "trust.cert-manager.io/", "generate.kyverno.i
 
 
 @dataclass(frozen=True, slots=True)
-class Identity:
+class OrganizationIdentity:
     """The objects that identify an organization and its ledger. `private` maps Secrets to their private data keys.
     `passwords` are the Secrets that identify nothing."""
 
@@ -36,12 +36,14 @@ class Identity:
     passwords: Collection[str] = ()
 
 
-def identity_of(network: Network, organization: str) -> Identity:
+def identity_of(network: Network, organization: str) -> OrganizationIdentity:
     """The identifying objects of an organization, by name."""
     record = platform(network.platform.type)
     steps = plan_steps(network, organization)
     private = {item.ref.name: item.private for item in produced_objects(steps) if item.private}
-    return Identity((f"{record.name}-genesis", *record.genesis_objects(network)), private, list_password_secrets(steps))
+    return OrganizationIdentity(
+        (f"{record.name}-genesis", *record.genesis_objects(network)), private, list_password_secrets(steps)
+    )
 
 
 def is_of_controller(obj: Object) -> bool:
@@ -51,7 +53,7 @@ def is_of_controller(obj: Object) -> bool:
     return bool(meta.get("ownerReferences")) or any(name.startswith(_CONTROLLERS) for name in names)
 
 
-def contradicts(saved: Object, present: Object, identity: Identity | None) -> bool:
+def contradicts(saved: Object, present: Object, identity: OrganizationIdentity | None) -> bool:
     """Whether `present` holds another private key or another genesis than `saved`.
 
     Without an `identity`, all data must be the same, except for renewed certificates.

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.backup.encrypted_backup_file import Volume
+from bevel_tui.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
 from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.records.errors import BevelError, Code
@@ -28,8 +28,8 @@ _SETTINGS = ("provisioner", "parameters", "allowedTopologies", "mountOptions", "
 
 
 def assign_cluster_classes(
-    running: Running, cluster: str, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
-) -> list[Volume]:
+    running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
+) -> list[SavedVolume]:
     """The volumes with a class that this cluster has, except those with the class of their release.
 
     The first that exists is used: `chosen`, the volume's own class, the preset's class, the default class, any class with
@@ -58,12 +58,12 @@ def assign_cluster_classes(
     return assigned
 
 
-def _has_release_class(volume: Volume) -> bool:
+def _has_release_class(volume: SavedVolume) -> bool:
     """Whether a chart has created the volume's class. [bevel-storageclass/templates/_helpers.tpl]"""
     return str(volume.claim["spec"].get("storageClassName")).endswith(f"storage-{volume.release}")
 
 
-def _with_class(volume: Volume, name: str) -> Volume:
+def _with_class(volume: SavedVolume, name: str) -> SavedVolume:
     return replace(volume, claim={**volume.claim, "spec": {**volume.claim["spec"], "storageClassName": name}})
 
 
@@ -74,7 +74,7 @@ def _order_classes(classes: Iterable[Object]) -> list[Object]:
 
 
 def list_temporary_classes(
-    running: Running, cluster: str, volumes: Iterable[Volume], storage: Storage | None, chosen: str | None
+    running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
 ) -> list[Object]:
     """The classes that the cluster lacks for these volumes.
 
@@ -107,7 +107,7 @@ def list_temporary_classes(
 
 
 def settings_for(
-    volume: Volume, storage: Storage | None, classes: Sequence[Object], chosen: str | None
+    volume: SavedVolume, storage: Storage | None, classes: Sequence[Object], chosen: str | None
 ) -> Object | None:
     """The settings for a new volume. None if the cluster has no suitable class.
 

@@ -55,7 +55,7 @@ class ForgivingCommand(GroupedCommand):
     """A command that also works with an invalid settings file."""
 
 
-class Command(GroupedCommand):
+class ClickCommand(GroupedCommand):
     """A command. Raises BevelError if it needs settings from an invalid file; `--help` still works."""
 
     def _takes_network(self) -> bool:
@@ -87,10 +87,10 @@ class Command(GroupedCommand):
         return super().invoke(ctx)
 
 
-class Group(GroupedCommand, click.Group):
+class ClickGroup(GroupedCommand, click.Group):
     """A command with subcommands. Each is listed with its whole first sentence."""
 
-    command_class = Command
+    command_class = ClickCommand
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List options, then subcommands."""

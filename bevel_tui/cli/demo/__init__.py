@@ -35,7 +35,7 @@ SPEED = 5.0
 PROBE = 5.0
 
 
-@click.command(cls=help_format.Command)
+@click.command(cls=help_format.ClickCommand)
 @click.pass_context
 def command(ctx: click.Context, /) -> None:
     """Walk through the wizard, deploy to two simulated clusters, find the cause of a fault, and see the network recover.

@@ -46,7 +46,7 @@ class _Model(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
 
 
-class Source(_Model):
+class ItemSource(_Model):
     """The object in its owner's cluster from which an item was taken."""
 
     apiVersion: Words  # noqa: N815 - as Kubernetes spells it
@@ -60,7 +60,7 @@ class Source(_Model):
         return ObjectRef(self.apiVersion, self.kind, self.name, self.namespace)
 
     @classmethod
-    def of(cls, ref: ObjectRef) -> Source:
+    def of(cls, ref: ObjectRef) -> ItemSource:
         """Return the source for a reference in a step."""
         return cls(apiVersion=ref.api_version, kind=ref.kind, namespace=ref.namespace, name=ref.name)
 
@@ -69,7 +69,7 @@ class Item(_Model):
     """Content of one handoff. `data` has texts by data key, `base64` has binary values. `sha256` is the digest of both."""
 
     handoff: Words
-    source: Source
+    source: ItemSource
     data: dict[str, str] = {}
     base64: dict[str, str] = {}
     sha256: Digest
@@ -85,7 +85,7 @@ class Item(_Model):
             except UnicodeDecodeError:
                 encoded[key] = base64.b64encode(value).decode()
         return cls(
-            handoff=handoff, source=Source.of(source), data=data, base64=encoded, sha256=_hash_json((data, encoded))
+            handoff=handoff, source=ItemSource.of(source), data=data, base64=encoded, sha256=_hash_json((data, encoded))
         )
 
     @property

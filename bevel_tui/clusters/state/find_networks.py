@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import connect_client
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.recorded_state import StoredHistory
 from bevel_tui.kube import contexts
@@ -29,7 +29,7 @@ from bevel_tui.records.objects import get_metadata
 _PATIENCE = 10.0
 
 
-class Place(NamedTuple):
+class ContextLocation(NamedTuple):
     """A context. `kubeconfig` is set if the merged kubeconfig hides the context behind another one of its name."""
 
     context: str
@@ -40,7 +40,7 @@ class Place(NamedTuple):
 class Sighting:
     """The records of a network in one cluster. `cluster` is the network's name for it; empty if no record tells."""
 
-    place: Place
+    place: ContextLocation
     uid: str
     cluster: str
     history: StoredHistory
@@ -125,9 +125,9 @@ async def find_networks(name: str | None, named_contexts: Sequence[str], kubecon
     merged = contexts.read(kubeconfig)
     if not merged.contexts:
         raise contexts.explain_missing_contexts(kubeconfig)
-    places = [Place(context.name) for context in merged.contexts]
-    places += dict.fromkeys(Place(hidden.name, str(hidden.file)) for hidden in merged.hidden)
-    chosen = [Place(merged.context(context).name) for context in named_contexts] or places
+    places = [ContextLocation(context.name) for context in merged.contexts]
+    places += dict.fromkeys(ContextLocation(hidden.name, str(hidden.file)) for hidden in merged.hidden)
+    chosen = [ContextLocation(merged.context(context).name) for context in named_contexts] or places
     sightings, failures = await _read_places(chosen, name, kubeconfig)
     networks: list[FoundNetwork] = []
     for network_name, sighting in sightings:
@@ -169,12 +169,12 @@ def _read_managed_clusters(name: str, sighting: Sighting) -> set[str]:
 
 
 async def _read_places(
-    places: Sequence[Place], name: str | None, kubeconfig: str | None
-) -> tuple[list[tuple[str, Sighting]], dict[Place, str]]:
-    sightings: dict[Place, list[tuple[str, Sighting]]] = {place: [] for place in places}
-    failures: dict[Place, str] = {}
+    places: Sequence[ContextLocation], name: str | None, kubeconfig: str | None
+) -> tuple[list[tuple[str, Sighting]], dict[ContextLocation, str]]:
+    sightings: dict[ContextLocation, list[tuple[str, Sighting]]] = {place: [] for place in places}
+    failures: dict[ContextLocation, str] = {}
 
-    async def read(place: Place) -> None:
+    async def read(place: ContextLocation) -> None:
         try:
             async with asyncio.timeout(_PATIENCE):
                 client = await connect_client(place.context, place.kubeconfig or kubeconfig)
@@ -191,7 +191,7 @@ async def _read_places(
     return [sighting for place in places for sighting in sightings[place]], failures
 
 
-async def _read_cluster(client: Cluster, place: Place, name: str | None) -> list[tuple[str, Sighting]]:
+async def _read_cluster(client: ClusterClient, place: ContextLocation, name: str | None) -> list[tuple[str, Sighting]]:
     if name is None:
         histories = recorded_state.group_records(await client.list("v1", "ConfigMap", HOME))
     else:  # this needs no permission to list
@@ -203,7 +203,7 @@ async def _read_cluster(client: Cluster, place: Place, name: str | None) -> list
     ]
 
 
-async def _read_uid(client: Cluster) -> str:
+async def _read_uid(client: ClusterClient) -> str:
     """Return what tells this cluster from others: its identity, or its address if the user may not read that."""
     try:
         return str(get_metadata(await client.get(cluster_identities.SYSTEM) or {}).get("uid") or client.server)

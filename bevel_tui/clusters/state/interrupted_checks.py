@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from contextlib import suppress
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.state import inventory
 from bevel_tui.kube.client import ApiError
@@ -21,15 +21,15 @@ _TRIES = 3
 AGAIN = "The last run stopped before the in-cluster checks. This run performs those checks, even though it changes nothing else."
 
 
-async def add_marks(accesses: Iterable[Access], network: str, what: str) -> None:
+async def add_marks(accesses: Iterable[ConnectedCluster], network: str, what: str) -> None:
     """Add the mark to existing inventories that have none. Raises ApiError."""
     await gather_all(_set_mark(access, network, what) for access in accesses)
 
 
-async def remove_marks(accesses: Iterable[Access], network: str) -> None:
+async def remove_marks(accesses: Iterable[ConnectedCluster], network: str) -> None:
     """Remove the mark. Errors are ignored, because they only cause additional checks in the next run."""
 
-    async def one(access: Access) -> None:
+    async def one(access: ConnectedCluster) -> None:
         with suppress(ApiError):
             await _set_mark(access, network, None)
 
@@ -41,7 +41,7 @@ def _annotations_of(stored_object: dict[str, object] | None) -> dict[str, str]:
     return (meta.get("annotations") or {}) if isinstance(meta, dict) else {}
 
 
-async def _set_mark(access: Access, network: str, mark_text: str | None) -> None:
+async def _set_mark(access: ConnectedCluster, network: str, mark_text: str | None) -> None:
     for attempts_left in reversed(range(_TRIES)):
         stored_inventory = await access.client.get(inventory.ref(network))
         if stored_inventory is None or (inventory.OWED in _annotations_of(stored_inventory)) is (mark_text is not None):

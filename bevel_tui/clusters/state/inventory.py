@@ -11,7 +11,7 @@ from typing import Any
 
 import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.plan.running.stored_records import (
@@ -50,7 +50,7 @@ def document(network: str, text: str, plan: str, cluster: str, *, owed: str | No
     }
 
 
-async def write(client: Cluster, wanted: dict[str, Any]) -> bool:
+async def write(client: ClusterClient, wanted: dict[str, Any]) -> bool:
     """Store an inventory. Return False if it exists with the same content. Raises ApiError."""
     record = await client.get(ObjectRef("v1", "ConfigMap", wanted["metadata"]["name"], HOME))
     if record is None:
@@ -75,13 +75,13 @@ def is_current(record: Object | None, data: dict[str, str]) -> bool:
     return record is not None and record.get("data") == data and not read_backup_time(record)
 
 
-async def read(client: Cluster, network: str) -> dict[str, str] | None:
+async def read(client: ClusterClient, network: str) -> dict[str, str] | None:
     """Return the data of an inventory, or None. Raises ApiError."""
     record = await client.get(ref(network))
     return None if record is None else dict(record.get("data") or {})
 
 
-async def networks(client: Cluster) -> dict[str, str]:
+async def networks(client: ClusterClient) -> dict[str, str]:
     """Return every network with an inventory in a cluster: name -> Network as YAML. Raises ApiError."""
     records = await client.list("v1", "ConfigMap", HOME, labels=NETWORK)
     return {
@@ -91,12 +91,12 @@ async def networks(client: Cluster) -> dict[str, str]:
     }
 
 
-async def remove(client: Cluster, network: str) -> bool:
+async def remove(client: ClusterClient, network: str) -> bool:
     """Delete an inventory. Return False if it did not exist. Raises ApiError."""
     return await client.delete(ref(network))
 
 
-async def ensure_home(client: Cluster) -> None:
+async def ensure_home(client: ClusterClient) -> None:
     """Create bevel-tui's namespace if it does not exist.
 
     If it is being deleted, wait first. Raises ApiError or BevelError.

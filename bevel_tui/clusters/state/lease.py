@@ -24,7 +24,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.errors import BevelError, Code
@@ -107,7 +107,7 @@ def lease_ref(network: str) -> ObjectRef:
     return ObjectRef("coordination.k8s.io/v1", "Lease", object_name(network), HOME)
 
 
-async def delete_dead_lease(client: Cluster, network: str, now: Callable[[], float] = _read_clock) -> None:
+async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[], float] = _read_clock) -> None:
     """Delete the Lease that an interrupted run left, if there is one. Raises ApiError.
 
     This function does not wait, so it only deletes a Lease that is expired with any possible clock difference.
@@ -120,7 +120,7 @@ async def delete_dead_lease(client: Cluster, network: str, now: Callable[[], flo
         await client.delete(lease_ref(network), uid=lease["metadata"].get("uid"))
 
 
-async def is_held(client: Cluster, network: str) -> bool:
+async def is_held(client: ClusterClient, network: str) -> bool:
     """Whether a run that may still be alive holds a network's Lease. Raises ApiError."""
     spec = get_spec(await client.get(lease_ref(network)) or {})
     return not _is_unheld(spec) and _measure_age(spec, time.time()) <= _read_duration(spec)
@@ -136,7 +136,7 @@ class Lease:
 
     def __init__(
         self,
-        client: Cluster,
+        client: ClusterClient,
         cluster: str,
         network: str,
         run: str,
@@ -300,7 +300,7 @@ class Lease:
 
 @contextlib.asynccontextmanager
 async def hold_network_leases(
-    clusters: Mapping[str, Cluster], network: str, *, lost: Callable[[str], None]
+    clusters: Mapping[str, ClusterClient], network: str, *, lost: Callable[[str], None]
 ) -> AsyncIterator[None]:
     """Hold the network's Lease in each of these clusters. Raises BevelError(LEASE_HELD) or ApiError.
 

@@ -16,7 +16,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, bundle_error
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.records.labels import HOME, network_labels, object_name
@@ -135,7 +135,7 @@ def parse_config_map(obj: Mapping[str, Any] | None) -> ReceivedContent:
     return received
 
 
-async def read(clients: Iterable[Cluster], network: str) -> ReceivedContent:
+async def read(clients: Iterable[ClusterClient], network: str) -> ReceivedContent:
     """Return the imported content of all clusters. Raises ApiError."""
     received = ReceivedContent()
     for client in clients:
@@ -143,7 +143,7 @@ async def read(clients: Iterable[Cluster], network: str) -> ReceivedContent:
     return received
 
 
-async def write(client: Cluster, network: str, bundle: Bundle) -> bool:
+async def write(client: ClusterClient, network: str, bundle: Bundle) -> bool:
     """Add a bundle to the content that a cluster stores. Return False if nothing changed. Raises ApiError, BevelError."""
     config_map = await client.get(ref(network))
     received = parse_config_map(config_map)
@@ -162,7 +162,7 @@ async def write(client: Cluster, network: str, bundle: Bundle) -> bool:
     return True
 
 
-async def forget(client: Cluster, network: str) -> bool:
+async def forget(client: ClusterClient, network: str) -> bool:
     """Delete the imported content. Return False if there was none. Raises ApiError."""
     return await client.delete(ref(network))
 
@@ -174,7 +174,7 @@ _PATIENCE = 10.0
 class Inbox:
     """Imported bundles in the clusters of a run. They are read again when the namespace changes."""
 
-    def __init__(self, clients: Iterable[Cluster] = (), network: str = "") -> None:
+    def __init__(self, clients: Iterable[ClusterClient] = (), network: str = "") -> None:
         self._clients = tuple(clients)
         self._network = network
         self._lock = asyncio.Lock()

@@ -15,10 +15,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state import inventory
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.history import Past, to_data
@@ -55,20 +55,20 @@ __all__ = [
 ]
 
 
-async def read(network: str, clusters: Mapping[str, Access]) -> dict[str, StoredHistory]:
+async def read(network: str, clusters: Mapping[str, ConnectedCluster]) -> dict[str, StoredHistory]:
     """Return the stored data of a network by cluster. Raises BevelError if a cluster does not respond."""
     histories = await gather_all(_read_history(access, network) for access in clusters.values())
     return dict(zip(clusters, histories, strict=True))
 
 
-async def _read_history(access: Access, network: str) -> StoredHistory:
+async def _read_history(access: ConnectedCluster, network: str) -> StoredHistory:
     try:
         return await read_history(access.client, network)
     except ApiError as error:
         raise cluster_error(access.client, error) from None
 
 
-async def read_history(client: Cluster, network: str) -> StoredHistory:
+async def read_history(client: ClusterClient, network: str) -> StoredHistory:
     """Return the stored data of a network in one cluster. Raises ApiError."""
     return make_history(await client.get(inventory.ref(network)), await client.get(ref(network)))
 
@@ -95,7 +95,7 @@ def document(
     }
 
 
-async def write_config_map(client: Cluster, wanted: dict[str, Any]) -> bool:
+async def write_config_map(client: ClusterClient, wanted: dict[str, Any]) -> bool:
     """Store a ConfigMap. Return False if it exists with the same content. Raises ApiError."""
     target = ObjectRef("v1", "ConfigMap", wanted["metadata"]["name"], HOME)
     config_map = await client.get(target)
@@ -114,7 +114,7 @@ async def write_config_map(client: Cluster, wanted: dict[str, Any]) -> bool:
     return True
 
 
-async def keep_inventory(access: Access, network: str, data: Mapping[str, str]) -> None:
+async def keep_inventory(access: ConnectedCluster, network: str, data: Mapping[str, str]) -> None:
     """Store the data of the last inventory in the founding record, if there is one. Raises ApiError."""
     record = await access.client.get(ref(network))
     if record is None or not data:
@@ -125,6 +125,6 @@ async def keep_inventory(access: Access, network: str, data: Mapping[str, str]) 
     await access.client.replace(record)
 
 
-async def forget(client: Cluster, network: str) -> bool:
+async def forget(client: ClusterClient, network: str) -> bool:
     """Delete the ConfigMap of a network whose data is deleted. Raises ApiError."""
     return await client.delete(ref(network))

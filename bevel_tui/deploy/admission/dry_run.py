@@ -11,7 +11,7 @@ import asyncio
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.deploy.admission.obstacle import Obstacle, make_problem
 from bevel_tui.deploy.admission.planned_workloads import (
@@ -23,7 +23,7 @@ from bevel_tui.deploy.admission.planned_workloads import (
     is_created_now,
 )
 from bevel_tui.diagnosis.messages.admission_refusals import (
-    Refusal,
+    AdmissionRefusal,
     advise_limit_range,
     explain_refusal,
     find_least_level,
@@ -46,7 +46,7 @@ class _Denial:
     step: str
     subject: str
     message: str
-    refusal: Refusal | None
+    refusal: AdmissionRefusal | None
     is_certain: bool
     #: the ServiceAccount of the refused pod
     account: str
@@ -61,7 +61,7 @@ class DryRunsOf(Question["DryRun"]):
     planned: tuple[str, ...]
 
 
-async def try_releases(access: Access, question: DryRunsOf, releases: Iterable[PlannedRelease]) -> DryRun:
+async def try_releases(access: ConnectedCluster, question: DryRunsOf, releases: Iterable[PlannedRelease]) -> DryRun:
     """Answer `DryRunsOf`. Raises ApiError if the cluster does not respond."""
     trials = _Trials(access, question.namespace)
     await trials.try_releases(
@@ -74,7 +74,7 @@ async def try_releases(access: Access, question: DryRunsOf, releases: Iterable[P
 class _Trials:
     """Sends the requests for one namespace."""
 
-    access: Access
+    access: ConnectedCluster
     namespace: str
     admitted: dict[tuple[str, str], Object] = field(default_factory=dict)
     denials: list[_Denial] = field(default_factory=list)

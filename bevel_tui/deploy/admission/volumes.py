@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.volume_expansion import (
     ALLOW_EXPANSION,
     PlannedClaim,
@@ -41,7 +41,7 @@ class PatchTrial(Question[str]):
     patch: str
 
 
-async def try_patch(access: Access, trial: PatchTrial) -> str:
+async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
     """Answer a `PatchTrial`. Raises ApiError."""
     try:
         await access.client.try_patch(trial.ref, json.loads(trial.patch))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.deploy.decide.manual_changes import KINDS, find_object, foreign_managers, pair_containers, workloads_of
 from bevel_tui.diagnosis.object_fields import containers, selects
 from bevel_tui.kube.client import ApiError
@@ -21,7 +21,7 @@ _ATTEMPTS = 10
 _VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
 
 
-async def take_back(client: Cluster, step: ReleaseStep, wanted: Iterable[Object]) -> tuple[str, ...]:
+async def take_back(client: ClusterClient, step: ReleaseStep, wanted: Iterable[Object]) -> tuple[str, ...]:
     """Prepare manually changed workloads for Helm's next apply, which would have a conflict with their other managers.
 
     `wanted` are the objects that Helm will apply. Returns a sentence for each changed workload. Raises
@@ -31,7 +31,7 @@ async def take_back(client: Cluster, step: ReleaseStep, wanted: Iterable[Object]
     return await _take_back(client, workloads_of(step), tuple(wanted), by_hand=True)
 
 
-async def take_back_revision(client: Cluster, namespace: str, wanted: Iterable[Object]) -> None:
+async def take_back_revision(client: ClusterClient, namespace: str, wanted: Iterable[Object]) -> None:
     """Do the same before Helm applies the objects of an earlier revision. Its versions may all be older."""
     objects = tuple(wanted)
     refs = tuple(
@@ -43,7 +43,7 @@ async def take_back_revision(client: Cluster, namespace: str, wanted: Iterable[O
 
 
 async def _take_back(
-    client: Cluster, refs: Iterable[ObjectRef], objects: Sequence[Object], *, by_hand: bool
+    client: ClusterClient, refs: Iterable[ObjectRef], objects: Sequence[Object], *, by_hand: bool
 ) -> tuple[str, ...]:
     """`by_hand`: only versions that somebody set by hand are compared with the planned ones."""
     notices, prepared = [], []
@@ -65,7 +65,7 @@ async def _take_back(
     return tuple(notices)
 
 
-async def _remove_foreign_managers(client: Cluster, ref: ObjectRef) -> None:
+async def _remove_foreign_managers(client: ClusterClient, ref: ObjectRef) -> None:
     """Remove the foreign managers of a workload. Its controller may change it at the same time."""
     for attempt in range(_ATTEMPTS):
         live = await client.get(ref)
@@ -84,7 +84,7 @@ async def _remove_foreign_managers(client: Cluster, ref: ObjectRef) -> None:
 
 
 async def _refuse_older(
-    client: Cluster, ref: ObjectRef, planned_workload: Object, live: Object, *, by_hand: bool
+    client: ClusterClient, ref: ObjectRef, planned_workload: Object, live: Object, *, by_hand: bool
 ) -> None:
     for planned, current in pair_containers(planned_workload, live):
         live_image, planned_image = str((current or {}).get("image")), str(planned.get("image"))
@@ -108,7 +108,7 @@ async def _refuse_older(
         )
 
 
-async def _has_run(client: Cluster, ref: ObjectRef, live: Object, image: str) -> bool:
+async def _has_run(client: ClusterClient, ref: ObjectRef, live: Object, image: str) -> bool:
     """Whether a pod of the workload has started a container with this image. The kubelet reports imageID only then."""
     selector_labels = (get_spec(live).get("selector") or {}).get("matchLabels") or {}
     return any(

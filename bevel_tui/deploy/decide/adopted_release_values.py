@@ -14,7 +14,7 @@ from typing import Any
 from bevel_tui.deploy.decide.cluster_view import ClusterView
 from bevel_tui.deploy.decide.gitops_releases import applied_by, running_tags
 from bevel_tui.helm.argocd_applications import application_release
-from bevel_tui.helm.running_values import FLUX, Running, merge_values, nest_value, running
+from bevel_tui.helm.running_values import FLUX, RevisionValues, merge_values, nest_value, running
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
@@ -131,7 +131,7 @@ def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
     return tuple(path for path in (*(step.decided or ()), _PLACEMENT) if value(step.values, path) is not None)
 
 
-def with_values(step: ReleaseStep, found: Running) -> ReleaseStep:
+def with_values(step: ReleaseStep, found: RevisionValues) -> ReleaseStep:
     """Return the step with the values of the installed release, and the preset's values for the determined paths.
 
     Of all chart patches, only those that such a value needs are applied, so that nothing else changes.
@@ -187,7 +187,7 @@ def _values_of_others(proposal: Proposal, observed: ClusterView, step: ReleaseSt
     return next((r.given for r in sorted(same, key=lambda r: r.chart != step.chart)), {})
 
 
-def _read_running_values(observed: ClusterView, step: ReleaseStep, record: Record) -> Running:
+def _read_running_values(observed: ClusterView, step: ReleaseStep, record: Record) -> RevisionValues:
     try:
         return observed.unpack(step, record, running)
     except ValueError as error:

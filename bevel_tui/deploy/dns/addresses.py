@@ -14,7 +14,7 @@ from typing import Any
 
 from bevel_tui.clusters.cluster_values import AddressOf
 from bevel_tui.clusters.gateway_service import read_gateway_service
-from bevel_tui.clusters.interfaces import Cluster, PlanLike
+from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
@@ -60,7 +60,7 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
     return address_of
 
 
-async def find_address(fact: ClusterFact, cluster: str, client: Cluster, plan: PlanLike) -> str:
+async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, plan: PlanLike) -> str:
     """Return the IPv4 address that a fact refers to. Raises BevelError(STEP_FAILED), and ApiError."""
     if fact.what == "node-address":
         node_ips = await node_addresses(client)
@@ -80,7 +80,7 @@ async def find_address(fact: ClusterFact, cluster: str, client: Cluster, plan: P
     )
 
 
-async def node_addresses(client: Cluster) -> tuple[str, ...]:
+async def node_addresses(client: ClusterClient) -> tuple[str, ...]:
     """Return the IPv4 addresses of a cluster's nodes, sorted by node name. Raises ApiError.
 
     The external address of a node takes precedence over the internal one.
@@ -108,7 +108,9 @@ def _is_ipv4(text: str) -> bool:
 # ---------------------------------------------------------------- endpoints
 
 
-async def locate_endpoints(endpoints: Iterable[Endpoint], client: Cluster, plan: PlanLike) -> tuple[Endpoint, ...]:
+async def locate_endpoints(
+    endpoints: Iterable[Endpoint], client: ClusterClient, plan: PlanLike
+) -> tuple[Endpoint, ...]:
     """Return the endpoints of one cluster with the address that the ledger has recorded, or else the current one.
 
     An unknown address keeps its description. Raises ApiError.
@@ -165,7 +167,7 @@ def _find_value(document: Any, path: str) -> Any:
     return document
 
 
-async def nodes_or_none(client: Cluster) -> tuple[str, ...]:
+async def nodes_or_none(client: ClusterClient) -> tuple[str, ...]:
     """Return the same as `node_addresses`, or an empty tuple if the user may not list nodes."""
     try:
         return await node_addresses(client)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -33,7 +33,7 @@ BLIND = 75.0
 ROUND = 3.0
 
 
-async def has_dns_records(reach: Reach, step: DnsStep, gateway: AddressStep | None, access: Access) -> bool:
+async def has_dns_records(reach: Reach, step: DnsStep, gateway: AddressStep | None, access: ConnectedCluster) -> bool:
     """Whether there are records to remove. If the name server cannot be queried, returns True. Raises ApiError."""
     if step.update is None:
         if gateway is None:
@@ -51,7 +51,7 @@ async def has_dns_records(reach: Reach, step: DnsStep, gateway: AddressStep | No
         return True
 
 
-async def withdraw_records(run: Run, step: DnsStep, access: Access, cancel: Cancellation) -> Result:
+async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, cancel: Cancellation) -> Result:
     """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
     gateway = find_gateway(run.proposal, step.cluster)
     service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
@@ -76,7 +76,7 @@ async def withdraw_records(run: Run, step: DnsStep, access: Access, cancel: Canc
 async def _remove_by_external_dns(
     run: Run,
     step: DnsStep,
-    access: Access,
+    access: ConnectedCluster,
     ref: ObjectRef | None,
     gateway_addresses: tuple[str, ...],
     cancel: Cancellation,

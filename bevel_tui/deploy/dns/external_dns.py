@@ -13,12 +13,12 @@ from collections.abc import Callable, Iterable, MutableMapping
 from contextlib import suppress
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.reachability.dns import external_dns, external_dns_log
-from bevel_tui.reachability.dns.external_dns import CHECK, Controller, Facts
+from bevel_tui.reachability.dns.external_dns import CHECK, ExternalDnsController, ExternalDnsFacts
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, leads_there
@@ -46,7 +46,7 @@ def find_missing_names(step: DnsStep, service: dict[str, Any] | None) -> tuple[s
     return tuple(name for name in names_of(step) if not all(name in names for names in announced_names))
 
 
-async def announce(access: Access, step: DnsStep, ref: ObjectRef, targets: tuple[str, ...] = ()) -> bool:
+async def announce(access: ConnectedCluster, step: DnsStep, ref: ObjectRef, targets: tuple[str, ...] = ()) -> bool:
     """Add the domain's names to the Service. Return whether the Service was changed. Raises ApiError.
 
     `targets` are the addresses for the records, if the Service has none of its own.
@@ -59,7 +59,7 @@ async def announce(access: Access, step: DnsStep, ref: ObjectRef, targets: tuple
     return await _change_names(access, ref, with_ours, own=not step.annotate, targets=targets)
 
 
-async def unannounce(access: Access, step: DnsStep, ref: ObjectRef) -> bool:
+async def unannounce(access: ConnectedCluster, step: DnsStep, ref: ObjectRef) -> bool:
     """Remove the domain's names from the Service, so that external-dns deletes their records. Raises ApiError."""
     ours = set(names_of(step))
 
@@ -70,7 +70,7 @@ async def unannounce(access: Access, step: DnsStep, ref: ObjectRef) -> bool:
 
 
 async def _change_names(
-    access: Access,
+    access: ConnectedCluster,
     ref: ObjectRef,
     names: Callable[[tuple[str, ...]], Iterable[str]],
     *,
@@ -107,7 +107,7 @@ async def _change_names(
     return False
 
 
-async def _release_field(access: Access, service: dict[str, Any]) -> None:
+async def _release_field(access: ConnectedCluster, service: dict[str, Any]) -> None:
     """Remove bevel-tui from the managers of the annotation, so that Helm owns it. The Service itself does not change."""
     meta = service["metadata"]
     if _HELM not in (meta.get("annotations") or {}):
@@ -129,7 +129,11 @@ def _manages_annotation(entry: dict[str, Any]) -> bool:
 
 
 async def check_external_dns(
-    access: Access, domain: str, gateway: AddressStep, resolver: Resolver, owners: MutableMapping[str, tuple[str, str]]
+    access: ConnectedCluster,
+    domain: str,
+    gateway: AddressStep,
+    resolver: Resolver,
+    owners: MutableMapping[str, tuple[str, str]],
 ) -> CheckResult:
     """Return the result of the check `external-dns` for a cluster.
 
@@ -161,7 +165,7 @@ async def check_external_dns(
     is_current = bool(lookup.addresses) and (
         not all(map(is_ip, gateway_addresses)) or leads_there(lookup.addresses, (), gateway_addresses, ())
     )
-    facts = Facts(
+    facts = ExternalDnsFacts(
         domain,
         service,
         controllers,
@@ -198,7 +202,7 @@ async def check_external_dns(
     )
 
 
-async def _read_error(access: Access, controller: Controller) -> str:
+async def _read_error(access: ConnectedCluster, controller: ExternalDnsController) -> str:
     """Return the current error of a controller's newest pod. Empty if it has none, or if the user may not read its log."""
     with suppress(ApiError):
         pods = await access.client.list("v1", "Pod", controller.namespace, labels=controller.selector)
@@ -211,7 +215,7 @@ async def _read_error(access: Access, controller: Controller) -> str:
     return ""
 
 
-async def _find_missing_secret(access: Access, controller: Controller) -> str:
+async def _find_missing_secret(access: ConnectedCluster, controller: ExternalDnsController) -> str:
     """Return the name of a controller's Secret that does not exist. Empty if all exist, or if the user may not read them."""
     with suppress(ApiError):
         for name in controller.secrets:
@@ -220,7 +224,7 @@ async def _find_missing_secret(access: Access, controller: Controller) -> str:
     return ""
 
 
-async def find_obstacle(access: Access, domain: str, ref: ObjectRef | None = None) -> str | None:
+async def find_obstacle(access: ConnectedCluster, domain: str, ref: ObjectRef | None = None) -> str | None:
     """Return why no external-dns of the cluster will remove the domain's records, or None. `ref` is the Service with the names.
 
     If the user may not list Deployments, the function assumes that external-dns works. Raises ApiError.
@@ -241,7 +245,7 @@ async def find_obstacle(access: Access, domain: str, ref: ObjectRef | None = Non
     return external_dns.reason_to_keep(controller, domain)
 
 
-async def _may_list(access: Access, controller: Controller) -> bool | None:
+async def _may_list(access: ConnectedCluster, controller: ExternalDnsController) -> bool | None:
     """Whether a controller's account may list Services. None if the user may not create a SubjectAccessReview."""
     review = {
         "apiVersion": "authorization.k8s.io/v1",
@@ -263,5 +267,5 @@ async def _may_list(access: Access, controller: Controller) -> bool | None:
     return bool(get_status(answer).get("allowed"))
 
 
-def _build_result(access: Access, domain: str, status: CheckStatus, summary: str) -> CheckResult:
+def _build_result(access: ConnectedCluster, domain: str, status: CheckStatus, summary: str) -> CheckResult:
     return CheckResult(id=CHECK, category="dns", cluster=access.name, target=domain, status=status, summary=summary)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import convert_to_service, read_gateway_service
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.deploy.run.run_context import RunContext
@@ -63,7 +63,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     return Result("cancelled", "stopped while waiting for an address")
 
 
-async def assign_local_address(access: Access, service: Object) -> None:
+async def assign_local_address(access: ConnectedCluster, service: Object) -> None:
     """A local cluster has no load balancer. kube-proxy forwards what arrives for an address in the status, so the node's is enough."""
     local = find_by_context(access.context)
     if local is None or get_spec(service).get("type") != "LoadBalancer":

@@ -11,7 +11,7 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.observe import evaluate_in
@@ -190,7 +190,7 @@ def _is_ready(cluster: ClusterView, step: ReleaseStep) -> bool:
 class _ClusterReader:
     """Reads the state of this operator's clusters."""
 
-    def __init__(self, plan: PlanLike, clusters: Mapping[str, Access], reach: Reach) -> None:
+    def __init__(self, plan: PlanLike, clusters: Mapping[str, ConnectedCluster], reach: Reach) -> None:
         self.plan = plan
         self.clusters = clusters
         self.reach = reach

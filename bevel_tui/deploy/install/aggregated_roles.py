@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.objects import get_annotations
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -17,7 +17,7 @@ _CONTROLLER = "clusterrole-aggregation-controller"
 _OWNER = "meta.helm.sh/release-name"
 
 
-async def release_rules(client: Cluster, step: ReleaseStep) -> None:
+async def release_rules(client: ClusterClient, step: ReleaseStep) -> None:
     """Remove the controller's ownership of the rules before Helm applies again. Otherwise the apply has a conflict.
 
     The effective rules stay the same, because the controller fills them again after Helm. Raises ApiError.
@@ -31,7 +31,7 @@ async def release_rules(client: Cluster, step: ReleaseStep) -> None:
             await client.replace(role)
 
 
-async def remove(client: Cluster, step: ReleaseStep) -> None:
+async def remove(client: ClusterClient, step: ReleaseStep) -> None:
     """Delete the aggregated roles of a release before Helm uninstalls it.
 
     Helm deletes all roles at once. When one of them disappears, the controller applies the new sum, and thus recreates
@@ -43,7 +43,7 @@ async def remove(client: Cluster, step: ReleaseStep) -> None:
         await client.delete(ref, uid=role["metadata"].get("uid"))
 
 
-async def _find_aggregated_roles(client: Cluster, step: ReleaseStep) -> list[dict[str, Any]]:
+async def _find_aggregated_roles(client: ClusterClient, step: ReleaseStep) -> list[dict[str, Any]]:
     """Return the existing aggregated roles that belong to the release."""
     roles = [item.ref for item in step.expects if item.ref.kind == "ClusterRole"]
     existing_roles = [role for ref in roles if (role := await client.get(ref)) is not None]

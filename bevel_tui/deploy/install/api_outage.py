@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Protocol
 
 from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.run.event_log import Emitter
@@ -47,7 +47,7 @@ class RunClusters(Protocol):
     """The clusters of a run. `Run` and `RunContext` implement it."""
 
     @property
-    def clusters(self) -> Mapping[str, Access]: ...
+    def clusters(self) -> Mapping[str, ConnectedCluster]: ...
 
     @property
     def leases(self) -> Mapping[str, Lease]: ...

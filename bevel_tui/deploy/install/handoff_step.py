@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.private_material_filter import Material, extract, recode_data
 from bevel_tui.deploy.install.wait_for_bundle import wait_for_content
@@ -111,7 +111,7 @@ async def _wait_for_bundle(
     ), f"bundle from {' or '.join(senders(ctx.network, step))}, created {received.when(step.id)}"
 
 
-async def source_object(access: Access, step: HandoffStep) -> dict[str, Any] | None:
+async def source_object(access: ConnectedCluster, step: HandoffStep) -> dict[str, Any] | None:
     """Return the current source object of a handoff; None if it, or the value in a log, does not exist.
 
     Raises ApiError.

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.helm.release_records import decode
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Object, get_annotations, get_metadata, get_spec, get_status
@@ -117,7 +117,7 @@ def _immutable_values(job: Object) -> dict[str, Any]:
     return {field: spec.get(field) for field in _FIXED}
 
 
-async def installed_objects(client: Cluster, namespace: str, secret: str) -> tuple[Mapping[str, Any], ...]:
+async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Mapping[str, Any], ...]:
     """Return the objects of a release's revision, without hooks; empty if its record cannot be read. Raises ApiError."""
     record_secret = await client.get(ObjectRef("v1", "Secret", secret, namespace))
     if record_secret is None:

@@ -7,7 +7,7 @@ import secrets
 from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
 from bevel_tui.records.labels import network_labels
@@ -45,7 +45,7 @@ async def perform(ctx: RunContext, step: PasswordsStep) -> Result:
     return Result("ok")
 
 
-async def _make_entries(client: Cluster, password: Password) -> dict[str, str]:
+async def _make_entries(client: ClusterClient, password: Password) -> dict[str, str]:
     if password.former_if is not None and await client.get(password.former_if) is not None:
         return {password.key: password.former, f"{password.key}.former": "true"}
     # Scripts put passwords into URLs, YAML and SQL without quotes. The first letter keeps YAML from reading a number.

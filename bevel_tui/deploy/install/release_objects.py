@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from bevel_tui.clusters.object_watches import Board
+from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.kube.readiness import has_readiness_rule, is_complete
@@ -49,7 +49,7 @@ class ReleaseObjects:
     history: frozenset[str] = frozenset()
     _needed: dict[bool, frozenset[Workload]] = field(default_factory=dict)
     #: the namespaces of needed releases
-    _other_boards: tuple[Board, ...] = ()
+    _other_boards: tuple[ObjectCache, ...] = ()
 
     @classmethod
     def of(cls, ctx: RunContext, step: ReleaseStep) -> ReleaseObjects:
@@ -58,12 +58,12 @@ class ReleaseObjects:
         return cls(ctx, step, targets, tuple(item.ref for item in step.expects if item.hook))
 
     @property
-    def board(self) -> Board:
+    def board(self) -> ObjectCache:
         """The watched objects in the release's namespace."""
         return self.ctx.tools.watcher.board(self.step.cluster, self.ctx.access(self.step).client, self.step.namespace)
 
     @property
-    def cluster_board(self) -> Board:
+    def cluster_board(self) -> ObjectCache:
         """The watched cluster-scoped objects."""
         return self.ctx.tools.watcher.board(self.step.cluster, self.ctx.access(self.step).client, None)
 

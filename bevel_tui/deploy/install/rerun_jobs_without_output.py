@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.readiness import State, judge_readiness
@@ -60,7 +60,7 @@ class JobReruns:
             await recreate_job(client, ObjectRef("batch/v1", "Job", name, self.step.namespace), "ready")
 
 
-async def recreate_job(client: Cluster, ref: ObjectRef, state: State) -> None:
+async def recreate_job(client: ClusterClient, ref: ObjectRef, state: State) -> None:
     """Delete a Job and create it again, if it still has this state. Raises ApiError."""
     job = await client.get(ref)
     if job is None or judge_readiness("Job", job).state != state:

@@ -17,7 +17,7 @@ from datetime import UTC, datetime
 from typing import Literal
 
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.kube.client import ApiError
 from bevel_tui.kube.readiness import is_being_deleted
@@ -29,20 +29,20 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 PATIENCE = 5.0
 
 
-async def definitions_being_deleted(client: Cluster, step: ReleaseStep) -> tuple[ObjectRef, ...]:
+async def definitions_being_deleted(client: ClusterClient, step: ReleaseStep) -> tuple[ObjectRef, ...]:
     """Return the definitions of a release that are being deleted. Raises ApiError."""
     refs = [item.ref for item in step.expects if item.ref.kind == "CustomResourceDefinition"]
     definitions = await gather_all(client.get(ref) for ref in refs)
     return tuple(ref for ref, obj in zip(refs, definitions, strict=True) if is_being_deleted(obj))
 
 
-async def wait_until_deleted(client: Cluster, refs: Iterable[ObjectRef]) -> Literal[True]:
+async def wait_until_deleted(client: ClusterClient, refs: Iterable[ObjectRef]) -> Literal[True]:
     """Return when the definitions are deleted. Changes them regularly to trigger the API server. Raises ApiError."""
     await gather_all(_wait_for_one(client, ref) for ref in refs)
     return True
 
 
-async def _wait_for_one(client: Cluster, ref: ObjectRef) -> None:
+async def _wait_for_one(client: ClusterClient, ref: ObjectRef) -> None:
     triggering = asyncio.create_task(_trigger_deletion(client, ref), name=f"remind {ref.name}")
     try:
         await until_gone(client, ref)
@@ -51,7 +51,7 @@ async def _wait_for_one(client: Cluster, ref: ObjectRef) -> None:
         await asyncio.gather(triggering, return_exceptions=True)
 
 
-async def _trigger_deletion(client: Cluster, ref: ObjectRef) -> None:
+async def _trigger_deletion(client: ClusterClient, ref: ObjectRef) -> None:
     """Change an annotation regularly. Errors are ignored, because the deletion may also proceed without the change."""
     while True:
         await asyncio.sleep(PATIENCE)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-from bevel_tui.clusters.object_watches import Board
+from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.deploy.run.task_scheduler import Result
@@ -54,7 +54,7 @@ async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[Receive
     return False
 
 
-async def _wait_for_change(ctx: RunContext, boards: Sequence[Board], stamps: tuple[int, ...]) -> bool:
+async def _wait_for_change(ctx: RunContext, boards: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
     """Wait until a board changes (True), or the run stops or `_PATIENCE` ends (False)."""
     waits: list[asyncio.Future[object]] = [
         asyncio.ensure_future(board.changed(stamp, _PATIENCE)) for board, stamp in zip(boards, stamps, strict=True)

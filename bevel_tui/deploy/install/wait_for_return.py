@@ -10,7 +10,7 @@ from bevel_tui.clusters.node_roles import (
     find_endorser,
     list_consensus_sets,
 )
-from bevel_tui.deploy.install.wait_until_ready import ReleaseWait, Verdict
+from bevel_tui.deploy.install.wait_until_ready import ReleaseWait, WaitResult
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.records.events import StepWaiting
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import ReleaseStep
 _AGAIN = 1.0
 
 
-async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> Verdict:
+async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> WaitResult:
     """Wait until the new pods report that they take part in consensus, or those of a peer that they have started. Raises ApiError."""
     is_voter = find_consensus_container(step.chart) is not None
     goal = "take part in consensus" if is_voter else "endorse transactions"
@@ -42,10 +42,10 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
             ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=awaited_pods))
             is_reported = True
         if await ctx.cancel.pause(_AGAIN):
-            return Verdict()
+            return WaitResult()
         verdict = await waiting.until()
         if not verdict.ready:
             return verdict
     if ctx.schedule.stops is not None:
         ctx.schedule.stops.note_return(step.id)
-    return Verdict(ready=True)
+    return WaitResult(ready=True)

@@ -41,7 +41,7 @@ _STUCK_AFTER = 30.0
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class WaitResult:
     """The result of a wait: `ready`, or a permanent problem as `cause`. Neither is set if the run is stopped."""
 
     ready: bool = False
@@ -83,7 +83,7 @@ class ReleaseWait:
         self.objects.remember_history()
         self.parts.remember(self.objects.find)
 
-    async def watch_helm(self, ended: asyncio.Event) -> Verdict:
+    async def watch_helm(self, ended: asyncio.Event) -> WaitResult:
         """Observe the release and its hooks until Helm has `ended`, or a permanent problem is found."""
         began = asyncio.get_running_loop().time()
         while True:
@@ -91,12 +91,12 @@ class ReleaseWait:
             self._update_states()
             problem = await self._find_problem(helm=True)
             if problem is not None:
-                return Verdict(cause=problem)
+                return WaitResult(cause=problem)
             if ended.is_set():
-                return Verdict()
+                return WaitResult()
             await self._wait_for_change(stamps, ended)
 
-    async def until(self) -> Verdict:
+    async def until(self) -> WaitResult:
         """Wait until everything is ready, a permanent problem is found, or the run is stopped."""
         began = asyncio.get_running_loop().time()
         while True:
@@ -105,18 +105,18 @@ class ReleaseWait:
             is_ready = self._update_states()
             problem = await self._find_problem(helm=False)
             if problem is not None:
-                return Verdict(cause=problem)
+                return WaitResult(cause=problem)
             missing_products = self.objects.find_missing_products()
             if is_ready and not missing_products:
-                return Verdict(ready=True)
+                return WaitResult(ready=True)
             if self.ctx.cancel.stopping.is_set():
-                return Verdict()
+                return WaitResult()
             jobs = [self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job"]
             await self.job_reruns.look(jobs, missing_products, asyncio.get_running_loop().time())
             problem = self._find_missing_result(is_ready, missing_products)
             if problem is not None:
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=problem))
-                return Verdict(cause=problem)
+                return WaitResult(cause=problem)
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
 
     async def _refresh_watches(self, began: float) -> tuple[int, int]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.network.model import Network
@@ -18,7 +18,11 @@ from bevel_tui.records.steps import (
 
 
 async def read_newest_blocks(
-    reach: Reach, network: Network, steps: Iterable[Step], clusters: Mapping[str, Access], nodes: Iterable[ReleaseStep]
+    reach: Reach,
+    network: Network,
+    steps: Iterable[Step],
+    clusters: Mapping[str, ConnectedCluster],
+    nodes: Iterable[ReleaseStep],
 ) -> dict[str, int]:
     """Return the newest block of each of the `nodes` that answers from this machine, by step. `steps` are those of the plan."""
     by_cluster: dict[str, dict[str, str]] = {}
@@ -29,7 +33,7 @@ async def read_newest_blocks(
             endpoints.append(endpoint)
     blocks_by_step: dict[str, int] = {}
 
-    async def ask(check: CheckStep, near: Access) -> None:
+    async def ask(check: CheckStep, near: ConnectedCluster) -> None:
         steps_by_url = by_cluster[check.cluster]
         narrowed_check = replace(
             check, endpoints=tuple(endpoint for endpoint in endpoints if endpoint.cluster == check.cluster)

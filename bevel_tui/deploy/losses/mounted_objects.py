@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import base64
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.interfaces import Cluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.deploy.decide.lost_objects import find_deleted
 from bevel_tui.deploy.run.run_context import RunContext
 from bevel_tui.kube.client import ApiError
@@ -41,7 +41,7 @@ async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
             ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
 
 
-async def _read_files(access: Access, copy: MountedObject) -> dict[str, bytes]:
+async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str, bytes]:
     """Return the files of an object by data key. Raises ApiError, and BevelError if a necessary one cannot be read."""
     data = {}
     for key, path in copy.paths.items():
@@ -57,7 +57,7 @@ async def _read_files(access: Access, copy: MountedObject) -> dict[str, bytes]:
     return data
 
 
-async def _read_file(client: Cluster, copy: MountedObject, path: str) -> bytes:
+async def _read_file(client: ClusterClient, copy: MountedObject, path: str) -> bytes:
     content = b""
     async with client.exec(str(copy.ref.namespace), copy.pod, copy.container, ("cat", path)) as stream:
         while piece := await stream.read():
@@ -65,7 +65,7 @@ async def _read_file(client: Cluster, copy: MountedObject, path: str) -> bytes:
     return content
 
 
-def _unreadable_error(access: Access, copy: MountedObject, reason: str) -> BevelError:
+def _unreadable_error(access: ConnectedCluster, copy: MountedObject, reason: str) -> BevelError:
     return BevelError(
         Code.STEP_FAILED,
         f"{copy.ref.kind} {copy.ref.namespace}/{copy.ref.name} was deleted. Pod {copy.pod} still has its files, but they "

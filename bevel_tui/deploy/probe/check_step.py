@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.dns.addresses import find_gateway_step, locate_endpoints
@@ -133,7 +133,7 @@ async def _await_first(*work: Coroutine[Any, Any, Result]) -> Result:
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def run_checks(asking: CheckSettings, access: Access, step: CheckStep) -> Result:
+async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:
     """Run all checks and report each result immediately. Ends early if the run is stopped. Raises ApiError.
 
     First looks up addresses that were unknown when the plan was made.
@@ -188,7 +188,7 @@ async def run_checks(asking: CheckSettings, access: Access, step: CheckStep) -> 
             asking.rounds.leave(step.id)
 
 
-async def ask_elsewhere(reach: Reach, near: Access, step: CheckStep, emit: Emitter) -> Result:
+async def ask_elsewhere(reach: Reach, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:
     """Check another operator's cluster from here: its names, and the services behind them. Raises ApiError.
 
     Endpoints whose addresses only that operator can look up are left out.

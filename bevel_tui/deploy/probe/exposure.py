@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import AsyncIterator
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_client, connect_each
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
@@ -35,7 +35,7 @@ _ADOPTED = (
 )
 
 
-async def check_objects(network: Network, access: Access) -> AsyncIterator[CheckResult]:
+async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIterator[CheckResult]:
     """Yield the weaknesses of this operator's organizations in a cluster, or one good result for each. Raises ApiError."""
     find_exposures = platform(network.platform.type).checks().find_exposures
     if find_exposures is None:
@@ -86,7 +86,9 @@ async def read_warnings(network: Network, kubeconfig: str | None) -> list[CheckR
     return [add_remedy(network, result, fails=False) for result in results if result.status == "warning"]
 
 
-async def _list_objects(access: Access, version: str, kind: str, namespace: str) -> list[MutableObject] | None:
+async def _list_objects(
+    access: ConnectedCluster, version: str, kind: str, namespace: str
+) -> list[MutableObject] | None:
     """The objects of a kind, without the values of Secrets. None if the user may not list them."""
     fields = WITHOUT_HELM_RECORDS if kind == "Secret" else None
     try:

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.node_answers import ask_nodes
 from bevel_tui.diagnosis.health.judge import judge_health
@@ -19,7 +19,14 @@ from bevel_tui.network.save import dump
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, PlannedStep, Snapshot, object_key
+from bevel_tui.records.snapshot import (
+    ClusterSnapshot,
+    NetworkFacts,
+    PlannedEndpoint,
+    Snapshot,
+    SnapshotStep,
+    object_key,
+)
 from bevel_tui.records.steps import AddressStep, ReleaseStep
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
@@ -30,7 +37,7 @@ _AGAIN = 5.0
 async def judge_ledger(
     network: Network,
     plan: PlanLike,
-    clusters: Mapping[str, Access],
+    clusters: Mapping[str, ConnectedCluster],
     results: Sequence[CheckResult],
     retry: float,
     *,
@@ -54,7 +61,7 @@ async def judge_ledger(
     return None
 
 
-async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, Access]) -> Health | None:
+async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
     """The health of the nodes, for the run that holds the Lease. None if no cluster can forward ports."""
     snapshot = await _read_snapshot(network, plan, clusters, (), holds_lease=True)
     return None if snapshot is None else judge_health(snapshot, snapshot.networks[0])
@@ -63,7 +70,7 @@ async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, A
 async def _read_snapshot(
     network: Network,
     plan: PlanLike,
-    clusters: Mapping[str, Access],
+    clusters: Mapping[str, ConnectedCluster],
     results: Sequence[CheckResult],
     *,
     holds_lease: bool,
@@ -90,7 +97,7 @@ def _describe_network(network: Network, plan: PlanLike) -> NetworkFacts:
         document=dump(network),
         clusters={cluster.name: cluster.context for cluster in network.clusters},
         steps=tuple(
-            PlannedStep(
+            SnapshotStep(
                 step.id,
                 step.kind,
                 step.cluster,
@@ -113,7 +120,7 @@ def _describe_network(network: Network, plan: PlanLike) -> NetworkFacts:
 
 
 async def _read_cluster(
-    network: NetworkFacts, access: Access, client: KubeClient, *, holds_lease: bool
+    network: NetworkFacts, access: ConnectedCluster, client: KubeClient, *, holds_lease: bool
 ) -> ClusterSnapshot:
     steps = (step for step in network.steps if step.cluster == access.name and step.organization and step.managed)
     namespaces = sorted({str(step.namespace) for step in steps})

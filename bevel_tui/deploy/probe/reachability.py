@@ -7,7 +7,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Se
 from dataclasses import replace
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.options import RunOptions
@@ -31,9 +31,9 @@ from bevel_tui.reachability.dns.wait import PATIENCE, GateState, gate
 from bevel_tui.reachability.dns.zone_changes import read_changes
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
-from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
+from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod import cluster_paths, services
-from bevel_tui.reachability.probe_pod.script import Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -64,7 +64,7 @@ class LiveReach:
         #: cluster by address of its gateway, for all addresses read so far; the checks of all clusters share it
         self._gateways: dict[str, str] = {}
         #: clusters that were checked, by name
-        self._checked: dict[str, Access] = {}
+        self._checked: dict[str, ConnectedCluster] = {}
         #: cluster and domain by the owner id of their external-dns
         self._owners: dict[str, tuple[str, str]] = {}
         #: whether a DNS step has waited for names; only a deployment starts pods without being asked
@@ -72,13 +72,13 @@ class LiveReach:
         #: the address at which the checks have found each host; this machine may not resolve it
         self._host_addresses: dict[str, str] = {}
 
-    def _choose_resolver(self, access: Access) -> Resolver:
+    def _choose_resolver(self, access: ConnectedCluster) -> Resolver:
         if access.name not in self._resolvers:
             self._resolvers[access.name] = make_resolver(access, self._network, make_dialer(access))
         return self._resolvers[access.name]
 
     async def gate(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
     ) -> AsyncGenerator[GateState]:
         """Report the state of the domain until it leads to the gateway."""
         simulated = access.simulation is not None
@@ -115,7 +115,7 @@ class LiveReach:
                 await pods.close()
 
     def _prepare_pods(
-        self, access: Access, hosts: Iterable[str], addresses: Sequence[str], *, in_background: bool = False
+        self, access: ConnectedCluster, hosts: Iterable[str], addresses: Sequence[str], *, in_background: bool = False
     ) -> PodNames | None:
         """The cluster's own view of names, if this run may start pods. Simulated pods have the same name server as this machine."""
         place, vantage = place_in(self._network, access.name), self._options.vantage
@@ -136,28 +136,30 @@ class LiveReach:
         )
 
     async def publish(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
     ) -> UpdateResult:
         """Write the records. The sandbox's server accepts unsigned updates, so that a rehearsal needs no key."""
         updater = self._make_updater(access, step, secret)
         return await updater.publish(step.domain, self.records(step, addresses), self._network.name, friends)
 
     async def foresee(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         """The changes that `publish` would make now. The queries need no key."""
         updater = self._make_updater(access, step, "", timeout=FORESEE)
         return await updater.foresee(step.domain, self.records(step, addresses), self._network.name, friends)
 
-    async def withdraw(self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str) -> UpdateResult:
+    async def withdraw(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
+    ) -> UpdateResult:
         """Remove the records."""
         return await self._make_updater(access, step, secret).withdraw(step.domain, self._network.name, addresses)
 
-    async def published(self, access: Access, step: DnsStep) -> bool:
+    async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
         """Whether the record that marks bevel-tui's changes exists."""
         return await self._make_updater(access, step, "").marked(step.domain)
 
-    def _make_updater(self, access: Access, step: DnsStep, secret: str, timeout: float = 5.0) -> Updater:
+    def _make_updater(self, access: ConnectedCluster, step: DnsStep, secret: str, timeout: float = 5.0) -> Updater:
         if step.update is None:
             raise ValueError(f"{step.id} has no server that accepts updates")
         if access.simulation is not None:
@@ -165,7 +167,7 @@ class LiveReach:
         key = Key(step.update.key_name, step.update.key_algorithm, secret)
         return Updater(make_dialer(access), step.update.server, key, timeout)
 
-    async def leads(self, access: Access, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
         """Whether the domain leads to the gateway. None if no authoritative server answers.
 
         Queries a name without a record of its own, so that the wildcard record answers.
@@ -184,7 +186,7 @@ class LiveReach:
         )
 
     async def try_gateway(
-        self, access: Access, endpoints: Sequence[Endpoint], addresses: Sequence[str]
+        self, access: ConnectedCluster, endpoints: Sequence[Endpoint], addresses: Sequence[str]
     ) -> dict[str, str]:
         """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
         probes = {**CONNECTIONS, **self._checks.probes, **self._checks.preliminary_probes}
@@ -200,7 +202,7 @@ class LiveReach:
         await asyncio.gather(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
         return failures
 
-    async def makes_records(self, access: Access, step: DnsStep, gateway: AddressStep) -> CheckResult:
+    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
         """Check the external-dns that should create a domain's records. Raises ApiError."""
         return await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
 
@@ -210,7 +212,7 @@ class LiveReach:
 
     async def check(
         self,
-        access: Access,
+        access: ConnectedCluster,
         step: CheckStep,
         gateway: AddressStep | None,
         retry: float,
@@ -233,12 +235,12 @@ class LiveReach:
 
     async def _check_endpoints(
         self,
-        access: Access,
+        access: ConnectedCluster,
         step: CheckStep,
         gateway: AddressStep | None,
         retry: float,
         questions: NodeQuestions,
-        probes: Mapping[str, Probe],
+        probes: Mapping[str, ProtocolProbe],
         ready: Ready | None = None,
         exposure_probes: Mapping[str, Ask] | None = None,
     ) -> AsyncIterator[CheckResult]:
@@ -349,7 +351,7 @@ class LiveReach:
     def _nothing_sent(self, rounds: CheckRounds, reason: str) -> CheckResult:
         return nothing_sent(self._network, min(rounds.endpoints, default=self._network.clusters[0].name), reason)
 
-    async def _open_interface(self, access: Access, endpoint: Endpoint) -> NodeInterface:
+    async def _open_interface(self, access: ConnectedCluster, endpoint: Endpoint) -> NodeInterface:
         """A node's interface, with the same connection as in `check_cluster`."""
         dialer = await read_dialer(access)
         via = endpoint.host
@@ -365,7 +367,7 @@ class LiveReach:
         return NodeInterface(access.name, endpoint.url, target, trust)
 
     async def settled(
-        self, access: Access, step: CheckStep, gateway: AddressStep | None, retry: float
+        self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
     ) -> AsyncIterator[CheckResult]:
         """Repeat the checks of a cluster's nodes, peers and blocks that `check` may have run too early.
 
@@ -381,7 +383,9 @@ class LiveReach:
                 if result.id == "protocol" or result.id.startswith("ledger-"):
                     yield result
 
-    async def inside(self, access: Access, step: str, rounds: CheckRounds, retry: float) -> AsyncIterator[CheckResult]:
+    async def inside(
+        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
+    ) -> AsyncIterator[CheckResult]:
         """Check every gateway from a pod of the cluster. Yields the results, including the cluster's row of the
         matrix."""
         earlier_results = cluster_paths.results_by_cluster(rounds.results)
@@ -421,16 +425,18 @@ class LiveReach:
         ):
             yield result
 
-    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> cluster_paths.PodReport:
+    async def resolve_inside(
+        self, access: ConnectedCluster, namespace: str, names: Sequence[str]
+    ) -> cluster_paths.PodReport:
         """Resolve these names in a pod in `namespace`."""
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
             return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
-        questions = [Question(name) for name in names]
+        questions = [HostQuestion(name) for name in names]
         inside = replace(place, namespace=namespace)
         return await run_probe(access, self._network, inside, questions, patience=self._network.probe.timeout)
 
-    async def _run_probe(self, access: Access, questions: list[Question]) -> cluster_paths.PodReport:
+    async def _run_probe(self, access: ConnectedCluster, questions: list[HostQuestion]) -> cluster_paths.PodReport:
         if not self._network.probe.pods:
             return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
         place = place_in(self._network, access.name)
@@ -442,7 +448,7 @@ class LiveReach:
             )
         return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
 
-    async def elsewhere(self, near: Access, step: CheckStep) -> AsyncIterator[CheckResult]:
+    async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
         """Check another operator's cluster from here. Failures are warnings. Raises ApiError."""
         # nodes with a token tell their blocks only to an operator who can read it
         tokens = await read_tokens(near, step.endpoints) if near.name == step.cluster else {}
@@ -467,7 +473,7 @@ class LiveReach:
 
 
 async def _read_gateway(
-    access: Access, gateway: AddressStep | None
+    access: ConnectedCluster, gateway: AddressStep | None
 ) -> tuple[tuple[str, ...], tuple[int, ...] | None, str]:
     """The addresses of a cluster's gateway, its ports (None without a Service), and its name."""
     from bevel_tui.kube.readiness import balancer_addresses

@@ -21,7 +21,7 @@ from functools import partial
 from typing import Literal
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.observe import begin_observation, evaluate, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
@@ -176,7 +176,7 @@ def _records_of(step: ReleaseStep, installed_releases: Found) -> tuple[Record, .
 
 
 async def _find_applying_program(
-    step: ReleaseStep, access: Access, installed_releases: Found
+    step: ReleaseStep, access: ConnectedCluster, installed_releases: Found
 ) -> ApplyingProgram | None:
     """Return the program that would create a removed release again. Raises ApiError."""
     if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
@@ -185,7 +185,7 @@ async def _find_applying_program(
     return await evaluate_in(access.client, lambda now: applied_by(step, partial(now.get, name), recorded=is_recorded))
 
 
-async def _delete_network_records(run: Run, access: Access, last_inventory: Mapping[str, str]) -> None:
+async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
     name, proposal = run.plan.network_name, run.proposal
     try:
         has_founding = await access.client.get(recorded_state.ref(name)) is not None
@@ -196,7 +196,9 @@ async def _delete_network_records(run: Run, access: Access, last_inventory: Mapp
         raise cluster_error(access.client, error) from None
 
 
-async def delete_records(access: Access, network: str, permit: Permit, last_inventory: Mapping[str, str]) -> None:
+async def delete_records(
+    access: ConnectedCluster, network: str, permit: Permit, last_inventory: Mapping[str, str]
+) -> None:
     """Delete the inventory. With a permit, also delete the other records, and bevel-tui's namespace if it has none left.
 
     Without a permit, the network is stopped, and its founding record keeps `last_inventory`. Raises ApiError.
@@ -295,7 +297,7 @@ class Removal:
         except (Forbidden, NoAnswer) as error:
             return Result("failed", error.message, error.remedy, code=str(error.code))
 
-    async def _remove_by_kind(self, step: Step, access: Access) -> Result:
+    async def _remove_by_kind(self, step: Step, access: ConnectedCluster) -> Result:
         if isinstance(step, ReleaseStep):
             return await self._remove_release(step, access)
         if isinstance(step, NamespaceStep):
@@ -304,7 +306,7 @@ class Removal:
             return await withdraw_records(self.run, step, access, self.cancel)
         return await self._delete_object(step, access)
 
-    async def _remove_release(self, step: ReleaseStep, access: Access) -> Result:
+    async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
         records = _records_of(step, self.found)
         applied = await _find_applying_program(step, access, self.found)
         if applied is not None or (records and not is_removable(self.run.proposal, step, records)):
@@ -343,7 +345,7 @@ class Removal:
             for each in self.run.proposal.removed
         )
 
-    async def _uninstall_release(self, step: ReleaseStep, access: Access, *, hooks: bool) -> Result | None:
+    async def _uninstall_release(self, step: ReleaseStep, access: ConnectedCluster, *, hooks: bool) -> Result | None:
         outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, hooks)))
         if not outcome.ok and hooks and outcome.reason not in {"cancelled", "killed"}:
             self.run.emit(
@@ -381,7 +383,7 @@ class Removal:
         )
         return None
 
-    def _uninstall_operation(self, step: ReleaseStep, access: Access, hooks: bool) -> Operation:
+    def _uninstall_operation(self, step: ReleaseStep, access: ConnectedCluster, hooks: bool) -> Operation:
         return Operation(
             verb="uninstall",
             release=step.release,
@@ -392,7 +394,7 @@ class Removal:
             keep_hooks=hooks,
         )
 
-    async def _delete_data(self, step: ReleaseStep, access: Access) -> bool:
+    async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster) -> bool:
         """Delete the volumes of the release's StatefulSets and all objects that its pods created."""
         has_changed = False
         fresh = begin_observation(self.run.network, self.run.clusters)
@@ -404,7 +406,7 @@ class Removal:
                 has_changed = await access.client.delete(product.ref) or has_changed
         return has_changed
 
-    async def _delete_object(self, step: Step, access: Access) -> Result:
+    async def _delete_object(self, step: Step, access: ConnectedCluster) -> Result:
         ref = step_object(step)
         if not self.permit.allows("delete", step.id):
             return Result("unchanged")  # the remaining ledger data needs these keys
@@ -414,7 +416,7 @@ class Removal:
         await access.client.delete(ref, uid=existing_object["metadata"].get("uid"))
         return Result("ok")
 
-    async def _delete_namespace(self, step: NamespaceStep, access: Access) -> Result:
+    async def _delete_namespace(self, step: NamespaceStep, access: ConnectedCluster) -> Result:
         """Delete the namespace and wait until it is gone, if the permit allows it and bevel-tui created it."""
         if (step.cluster, str(step.namespace)) in self._staying:
             return Result("unchanged", "stays: it contains releases installed by another program")
@@ -432,7 +434,7 @@ class Removal:
             return Result("cancelled", "stopped while the namespace was being deleted")
         return Result("ok")
 
-    async def _delete_contract_objects(self, step: NamespaceStep, access: Access) -> Result:
+    async def _delete_contract_objects(self, step: NamespaceStep, access: ConnectedCluster) -> Result:
         """Delete the signing account and the records of contracts from a namespace that stays."""
         labels = f"{FOR_CONTRACTS},{NETWORK}={self.run.plan.network_name}"
         outcome: Literal["ok", "unchanged"] = "unchanged"
@@ -446,7 +448,7 @@ class Removal:
         waiting_for = tuple(f"{ref.kind} {ref.name} to be deleted" for ref in refs)
         self.run.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
 
-    async def _definitions_gone(self, step: ReleaseStep, access: Access) -> Result | None:
+    async def _definitions_gone(self, step: ReleaseStep, access: ConnectedCluster) -> Result | None:
         """Wait until the release's CustomResourceDefinitions are deleted.
 
         The API server first deletes all their objects. A deployment during that time would create objects that are then
@@ -468,7 +470,7 @@ class Removal:
         )
 
 
-async def _delete_replaced_config_maps(step: ReleaseStep, access: Access) -> None:
+async def _delete_replaced_config_maps(step: ReleaseStep, access: ConnectedCluster) -> None:
     """Delete the ConfigMaps of an uninstalled release that Helm has left, because they would block its next installation.
 
     Hooks of nodes rewrite them with `kubectl replace`, which drops Helm's marks [besu-node/templates/node-hooks-pre-delete.yaml].

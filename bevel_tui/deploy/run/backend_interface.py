@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Protocol
 
 from bevel_tui.clusters.connect_clusters import Connect
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import Charts
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.deploy.run.reachability_interface import Reach
 from bevel_tui.helm.driver import HelmDriver
@@ -26,7 +26,7 @@ class BackendFactories(Protocol):
         """Chooses Helm, for the environment of its processes."""
 
     @property
-    def charts(self) -> Callable[[Network, RunOptions, Mapping[str, Access]], Charts]:
+    def charts(self) -> Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider]:
         """Makes the source of charts."""
 
     @property

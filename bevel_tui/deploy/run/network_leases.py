@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import AsyncIterator, Iterable, Mapping
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.state.lease import RELEASE, Lease
 from bevel_tui.clusters.stop_pause_retry import GRACE
@@ -18,7 +18,9 @@ from bevel_tui.records.events import Notice
 
 
 @contextlib.asynccontextmanager
-async def hold_leases(run: Run, clusters: Mapping[str, Access], names: Iterable[str]) -> AsyncIterator[tuple[str, ...]]:
+async def hold_leases(
+    run: Run, clusters: Mapping[str, ConnectedCluster], names: Iterable[str]
+) -> AsyncIterator[tuple[str, ...]]:
     """Hold the Lease in every cluster that will change. Raises BevelError(LEASE_HELD).
 
     Yields the clusters in which the Lease was taken over from an interrupted run. That run may have made changes since
@@ -47,7 +49,7 @@ async def hold_leases(run: Run, clusters: Mapping[str, Access], names: Iterable[
         await first.wait()
         return leases[0].held
 
-    async def take(lease: Lease, access: Access) -> None:
+    async def take(lease: Lease, access: ConnectedCluster) -> None:
         try:
             former_holder = await run.cancel.unless_stopped(lease.acquire(None if lease is leases[0] else turn))
         except ApiError as error:

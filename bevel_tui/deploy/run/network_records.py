@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.deploy.run.run_lifecycle import Run
 from bevel_tui.kube.client import ApiError
@@ -87,7 +87,7 @@ def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None =
     return document
 
 
-async def write_records(access: Access, records: list[dict[str, Any]]) -> None:
+async def write_records(access: ConnectedCluster, records: list[dict[str, Any]]) -> None:
     """Write the records of `find_outdated_records` to one cluster. Raises BevelError."""
     try:
         for record in records:
@@ -99,7 +99,7 @@ async def write_records(access: Access, records: list[dict[str, Any]]) -> None:
         raise cluster_error(access.client, error) from None
 
 
-async def write_final_inventory(run: Run, access: Access) -> None:
+async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
     """Write the inventory without the removed objects. Delete it if the network has no more steps in the cluster.
 
     Raises BevelError.

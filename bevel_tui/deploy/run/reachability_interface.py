@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, AsyncIterator, Sequence
 from typing import TYPE_CHECKING, Protocol
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.deploy.run.check_barriers import CheckRounds
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
@@ -22,7 +22,7 @@ class Reach(Protocol):
     """DNS records and checks of the endpoints."""
 
     def gate(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
     ) -> AsyncGenerator[GateState]:
         """Yield states until the domain resolves to the gateway; the last one is ready.
 
@@ -31,7 +31,7 @@ class Reach(Protocol):
         ...
 
     async def publish(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
     ) -> UpdateResult:
         """Write the domain's records with a dynamic update. Raises UpdateError.
 
@@ -40,30 +40,32 @@ class Reach(Protocol):
         ...
 
     async def foresee(
-        self, access: Access, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         """Return the change that `publish` would make now, without making it. Raises UpdateError."""
         ...
 
-    async def withdraw(self, access: Access, step: DnsStep, addresses: tuple[str, ...], secret: str) -> UpdateResult:
+    async def withdraw(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
+    ) -> UpdateResult:
         """Remove the records that `publish` wrote. `addresses` are those of the removed gateway. Raises UpdateError."""
         ...
 
-    async def published(self, access: Access, step: DnsStep) -> bool:
+    async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
         """Whether there are records to remove. Raises UpdateError."""
         ...
 
-    async def leads(self, access: Access, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
         """Whether authoritative servers still resolve the domain to one of `addresses`; None if none can be queried."""
         ...
 
     async def try_gateway(
-        self, access: Access, endpoints: Sequence[Endpoint], addresses: Sequence[str]
+        self, access: ConnectedCluster, endpoints: Sequence[Endpoint], addresses: Sequence[str]
     ) -> dict[str, str]:
         """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
         ...
 
-    async def makes_records(self, access: Access, step: DnsStep, gateway: AddressStep) -> CheckResult:
+    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
         """Check the external-dns that should create a domain's records. Raises ApiError."""
         ...
 
@@ -73,7 +75,7 @@ class Reach(Protocol):
 
     def check(
         self,
-        access: Access,
+        access: ConnectedCluster,
         step: CheckStep,
         gateway: AddressStep | None,
         retry: float,
@@ -97,12 +99,14 @@ class Reach(Protocol):
         ...
 
     def settled(
-        self, access: Access, step: CheckStep, gateway: AddressStep | None, retry: float
+        self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
     ) -> AsyncIterator[CheckResult]:
         """Yield results about the whole ledger that a cluster's nodes can only report when all clusters are deployed."""
         ...
 
-    def inside(self, access: Access, step: str, rounds: CheckRounds, retry: float) -> AsyncIterator[CheckResult]:
+    def inside(
+        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
+    ) -> AsyncIterator[CheckResult]:
         """Yield the results of checks from a pod in a cluster to the gateways of all clusters.
 
         Each result is judged together with those from other vantage points. Failures that only occur in this cluster
@@ -110,11 +114,11 @@ class Reach(Protocol):
         """
         ...
 
-    async def resolve_inside(self, access: Access, namespace: str, names: Sequence[str]) -> PodReport:
+    async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         """Resolve these names in a pod in `namespace`."""
         ...
 
-    def elsewhere(self, near: Access, step: CheckStep) -> AsyncIterator[CheckResult]:
+    def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
         """Yield the results of checks of another operator's cluster, from outside.
 
         `near` is a cluster of this operator.

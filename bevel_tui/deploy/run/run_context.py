@@ -9,8 +9,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TypeVar
 
-from bevel_tui.clusters.connected_cluster import Access
-from bevel_tui.clusters.interfaces import Charts, Cluster, PlanLike
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ChartProvider, ClusterClient, PlanLike
 from bevel_tui.clusters.node_stops import NodeStops
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.observe import Readers, begin_observation, evaluate
@@ -40,11 +40,11 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Tools:
+class StepTools:
     """What steps work with. `folder` is private and temporary; it holds the copies of charts."""
 
     driver: HelmDriver
-    charts: Charts
+    charts: ChartProvider
     reach: Reach
     secrets: Secrets
     watcher: Watcher
@@ -81,7 +81,7 @@ class Effects:
 
 
 @dataclass(slots=True)
-class Checks:
+class CheckProgress:
     """State of the checks of a deployment. Written by `cross_cluster_checks`, except for the first three fields."""
 
     #: check steps at the end of a deployment, which are not part of the plan
@@ -119,7 +119,7 @@ class Handoffs:
     _by_release: Mapping[str, tuple[HandoffStep, ...]] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, network: Network, plan: PlanLike, clients: Iterable[Cluster]) -> Handoffs:
+    def of(cls, network: Network, plan: PlanLike, clients: Iterable[ClusterClient]) -> Handoffs:
         """Return the handoffs of a plan, of which none has happened."""
         by_release: dict[str, tuple[HandoffStep, ...]] = {}
         for step in plan.steps:
@@ -180,14 +180,14 @@ class RunContext:
     network: Network
     plan: PlanLike
     options: RunOptions
-    clusters: Mapping[str, Access]
+    clusters: Mapping[str, ConnectedCluster]
     leases: Mapping[str, Lease]
     #: other networks in these clusters
     shared: OtherNetworks
     emit: Emitter
     cancel: Cancellation
     control: RunControl | None
-    tools: Tools
+    tools: StepTools
     progress: Progress
     #: the steps of the last deployment
     former_steps: tuple[Step, ...] = ()
@@ -195,7 +195,7 @@ class RunContext:
     decisions: dict[str, Decision] = field(default_factory=dict)
     schedule: Schedule = field(default_factory=Schedule)
     effects: Effects = field(default_factory=Effects)
-    checks: Checks = field(default_factory=Checks)
+    checks: CheckProgress = field(default_factory=CheckProgress)
     handoffs: Handoffs = field(default_factory=Handoffs)
     logs: FailureLogs = field(default_factory=FailureLogs)
     dns: DnsKnowledge = field(default_factory=DnsKnowledge)
@@ -205,7 +205,7 @@ class RunContext:
         fresh = begin_observation(self.network, self.clusters)
         return await evaluate(lambda now: rule(replace(self.proposal, running=now)), fresh, self.clusters, readers)
 
-    def access(self, step: Step) -> Access:
+    def access(self, step: Step) -> ConnectedCluster:
         """Return the cluster in which a step acts."""
         return self.clusters[step.cluster]
 

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from typing import Any, TypeVar, cast
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all, connect_some
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Budget, Cancellation, RunControl
@@ -123,7 +123,7 @@ class Run:
         self.backends = backends
         self.emit = Emitter(self.id, journal=options.journal)
         self.progress = Progress(plan.steps)
-        self.clusters: dict[str, Access] = {}
+        self.clusters: dict[str, ConnectedCluster] = {}
         #: Leases that this run holds, by cluster
         self.leases: dict[str, Lease] = {}
         #: channel for the user's commands; None: the run is not attended

@@ -10,7 +10,7 @@ import contextlib
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import recorded_state
@@ -184,6 +184,6 @@ def _list_marks(
     }
 
 
-async def _write_marks(access: Access, marks: Mapping[ObjectRef, str]) -> None:
+async def _write_marks(access: ConnectedCluster, marks: Mapping[ObjectRef, str]) -> None:
     for ref, text in marks.items():
         await access.client.patch(ref, {"metadata": {"annotations": {fingerprints.ANNOTATION: text}}})

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.logs.log_lines import find_age, is_error, is_failure
-from bevel_tui.diagnosis.rules.dependencies import Needs, Thing, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -175,11 +175,11 @@ def _find_root(findings: Mapping[str, Finding], finding: Finding) -> Finding:
     return finding
 
 
-def _list_blamed(needs: Needs, findings: Mapping[str, Finding], things: list[Thing]) -> list[Finding]:
+def _list_blamed(needs: Needs, findings: Mapping[str, Finding], things: list[Dependency]) -> list[Finding]:
     """The problems of workloads and of what they depend on, the closest first."""
     for _ in range(_FAR):
         things = list(dict.fromkeys([*things, *(need for thing in things for need in needs.of(thing))]))
-    by_thing: dict[Thing, Finding] = {}
+    by_thing: dict[Dependency, Finding] = {}
     for finding in findings.values():
         for key in finding.blames if finding.kind == "Node" else ():
             by_thing.setdefault(parse_key(finding.cluster, key), finding)

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.logs.log_lines import is_complaint, is_probe, mask_numb
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.quoted_message import read_complaint
 from bevel_tui.diagnosis.object_fields import containers, quote, read_scope_settings, workload_of
-from bevel_tui.diagnosis.rules.dependencies import Needs, Thing
+from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -60,13 +60,13 @@ def _collect_lines(needs: Needs, problems: Sequence[Finding]) -> Iterator[str]:
 
 def _list_pods(needs: Needs, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Object, bool]]:
     """Yield each involved pod once, after its cluster, and with whether it is the pod of a problem itself."""
-    visited_pods: set[Thing] = set()
+    visited_pods: set[Dependency] = set()
     for problem in problems:
         pods = dict(find_involved_pods(needs.snapshot, needs, problem))
         own_cluster = needs.snapshot.cluster(problem.cluster)
         own_pod = read_complaint(own_cluster, problem, "").pod if own_cluster else None
         if own_pod is not None:
-            pods = {Thing(problem.cluster, "Pod", problem.namespace or "", get_name(own_pod)): own_pod, **pods}
+            pods = {Dependency(problem.cluster, "Pod", problem.namespace or "", get_name(own_pod)): own_pod, **pods}
         for thing, pod in pods.items():
             cluster = needs.snapshot.cluster(thing.cluster)
             if cluster is not None and thing not in visited_pods:

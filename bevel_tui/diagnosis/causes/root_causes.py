@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.finding import get_advice, lacks_remedy, replace_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
-from bevel_tui.diagnosis.rules.dependencies import Needs, Thing, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.dependencies import Dependency, Needs, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -63,7 +63,7 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
         if not is_past_complaint(snapshot, finding):
             unique.setdefault(finding.id, finding)
     outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in NETWORK_CODES]
-    findings_by_thing: dict[Thing, list[Finding]] = {}
+    findings_by_thing: dict[Dependency, list[Finding]] = {}
     for finding in unique.values():
         findings_by_thing.setdefault(locate_finding(finding), []).append(finding)
         for node_key in finding.blames if finding.kind == "Node" else ():  # nodes with the same problem share a finding
@@ -157,7 +157,7 @@ def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
 
 
 def _repeats_other_finding(
-    finding: Finding, findings_by_thing: dict[Thing, list[Finding]], causes: dict[str, str]
+    finding: Finding, findings_by_thing: dict[Dependency, list[Finding]], causes: dict[str, str]
 ) -> bool:
     """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
     return finding.id in causes or any(
@@ -194,7 +194,7 @@ _EXPLAINED = frozenset(
 
 def _find_cause(
     finding: Finding,
-    findings_by_thing: dict[Thing, list[Finding]],
+    findings_by_thing: dict[Dependency, list[Finding]],
     needs: Needs,
     causes: dict[str, str],
     *,
@@ -214,7 +214,7 @@ def _find_cause(
 
 def _search_cause(
     finding: Finding,
-    findings_by_thing: dict[Thing, list[Finding]],
+    findings_by_thing: dict[Dependency, list[Finding]],
     needs: Needs,
     causes: dict[str, str],
     *,
@@ -286,7 +286,7 @@ def _can_explain(candidate: Finding, finding: Finding) -> bool:
     return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
 
 
-def _possible_causes(finding: Finding, here: Thing, needs: Needs) -> Iterator[Thing]:
+def _possible_causes(finding: Finding, here: Dependency, needs: Needs) -> Iterator[Dependency]:
     """The objects that the finding blames, the dependencies of its object, the source of a volume, and the DNS server if a
     lookup has failed."""
     for blamed in finding.blames:

@@ -17,7 +17,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.quantities import number
 
 
-class Refusal(NamedTuple):
+class AdmissionRefusal(NamedTuple):
     """A refusal by an admission plugin: the pattern of its message, the finding's code, the reason, and the arguments
     for kubectl."""
 
@@ -28,24 +28,24 @@ class Refusal(NamedTuple):
 
 
 _REFUSALS = (
-    Refusal(
+    AdmissionRefusal(
         re.compile(r"exceeded quota"), "QUOTA", "the quota for namespace {ns} is exhausted", "describe resourcequota"
     ),
-    Refusal(
+    AdmissionRefusal(
         # plugin/pkg/admission/resourcequota: pods of these classes need a quota that allows them
         re.compile(r"insufficient quota to match these scopes: (?P<scopes>.+)"),
         "QUOTA",
         "no quota in namespace {ns} allows pods with the scopes {scopes}",
         "describe resourcequota",
     ),
-    Refusal(
+    AdmissionRefusal(
         # plugin/pkg/admission/priority/admission.go
         re.compile(r"no PriorityClass with name (?P<priority>\S+) was found"),
         "WL-CREATE",
         "PriorityClass {priority} does not exist",
         "create priorityclass {priority} --value=1000",
     ),
-    Refusal(
+    AdmissionRefusal(
         re.compile(
             r"(?P<words>(?:(?:minimum|maximum) \S+ usage per (?:Container|Pod)|(?:[\w./-]+ max )?limit to request ratio per)[^\]]*)"
         ),
@@ -53,7 +53,7 @@ _REFUSALS = (
         "a LimitRange in namespace {ns} does not allow their resources: {words}",
         "describe limitrange",
     ),
-    Refusal(
+    AdmissionRefusal(
         # kyverno: pkg/webhooks/utils/block.go GetBlockedMessages
         re.compile(
             r"blocked due to the following policies (?P<policy>[\w.-]+): (?:[\w.-]+: )?['\"]?(?:validation (?:error|failure): )?(?P<words>.+)"
@@ -62,21 +62,21 @@ _REFUSALS = (
         "Kyverno policy {policy} rejects them: {words}",
         "get clusterpolicies,policies",
     ),
-    Refusal(
+    AdmissionRefusal(
         # gatekeeper: pkg/webhook/policy.go "[constraint] message"
         re.compile(r"denied the request: \[(?P<policy>[\w.-]+)\] (?P<words>.+)"),
         "WH-DENIED",
         "Gatekeeper policy {policy} rejects them: {words}",
         "get constraints",
     ),
-    Refusal(
+    AdmissionRefusal(
         # apiserver/pkg/admission/plugin/webhook/errors/statuserror.go
         re.compile(r'admission webhook "(?P<webhook>[^"]+)" denied the request(?:: (?P<words>.+))?'),
         "WH-DENIED",
         "webhook {webhook} rejects them: {words}",
         "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
     ),
-    Refusal(
+    AdmissionRefusal(
         # apiserver/pkg/admission/plugin/policy/validating: "ValidatingAdmissionPolicy 'P' with binding 'B' denied request"
         re.compile(
             r"ValidatingAdmissionPolicy '(?P<policy>[^']+)'(?: with binding '[^']+')? denied request: (?P<words>.+)"
@@ -85,21 +85,21 @@ _REFUSALS = (
         "policy {policy} rejects them: {words}",
         "get validatingadmissionpolicy {policy} -o yaml",
     ),
-    Refusal(
+    AdmissionRefusal(
         # apiserver/pkg/admission/plugin/webhook: NewCallWebhookError
         re.compile(r'failed calling webhook "(?P<webhook>[^"]+)"'),
         "WL-CREATE",
         "webhook {webhook} cannot be called: {core}",
         "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
     ),
-    Refusal(
+    AdmissionRefusal(
         # openshift/apiserver-library-go: securitycontextconstraints/sccadmission
         re.compile(r"unable to validate against any security context constraint"),
         "POD-SCC",
         "no OpenShift security context constraint allows them for ServiceAccount {account}",
         "create rolebinding bevel-{constraint} --clusterrole=system:openshift:scc:{constraint} --serviceaccount={ns}:{account}",
     ),
-    Refusal(
+    AdmissionRefusal(
         re.compile(r"violates PodSecurity(?: \S+: (?P<words>.+))?"),
         "POD-SECURITY",
         "the Pod Security level of namespace {ns} does not allow them: {words}",
@@ -150,12 +150,12 @@ _ADVICE = {
 }
 
 
-def find_refusal(message: str) -> Refusal | None:
+def find_refusal(message: str) -> AdmissionRefusal | None:
     """Return the kind of refusal in a message of the API server. None if it is unknown."""
     return next((refusal for refusal in _REFUSALS if refusal.words.search(message)), None)
 
 
-def explain_refusal(refusal: Refusal, message: str, namespace: str, account: str = "default") -> Problem:
+def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, account: str = "default") -> Problem:
     """Explain a message that `refusal` matches. `account` is the ServiceAccount of the pod.
 
     The cause is a clause, and the command has only the arguments for kubectl in the namespace.

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.records.argocd import MANAGER, application_of
 from bevel_tui.records.shell import quoted
-from bevel_tui.records.snapshot import ClusterSnapshot, PlannedStep, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
 
 
-def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[PlannedStep]) -> Mapping[tuple[str, str], str]:
+def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> Mapping[tuple[str, str], str]:
     """The Applications of these steps' releases, by (namespace, release). Other releases are left out."""
     helms = {(release.namespace, release.name) for release in cluster.releases}
     applications: dict[tuple[str, str], str] = {}

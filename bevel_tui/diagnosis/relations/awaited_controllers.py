@@ -170,7 +170,7 @@ def build_actor(role: str, program: str, waiting: Iterable[str], workloads: Iter
     }
 
 
-class Program(NamedTuple):
+class AwaitedProgram(NamedTuple):
     """A program for which an object waits. `workloads` is empty if the cluster has none; `is_ready`: a pod of it is ready."""
 
     role: str
@@ -187,12 +187,12 @@ class Program(NamedTuple):
         return f"{self.title} ({where}) {'is running, but has not taken any action' if self.is_ready else 'has no ready pod'}"
 
 
-def find_program(snapshot: ClusterSnapshot, key: str, role: str | None = None) -> Program | None:
+def find_program(snapshot: ClusterSnapshot, key: str, role: str | None = None) -> AwaitedProgram | None:
     """Return the program for which an object (``Kind/namespace/name``) waits. None if it was not searched."""
     return next((program for program in list_programs(snapshot, key) if role in {None, program.role}), None)
 
 
-def list_programs(snapshot: ClusterSnapshot, key: str) -> Iterator[Program]:
+def list_programs(snapshot: ClusterSnapshot, key: str) -> Iterator[AwaitedProgram]:
     """Yield all programs for which an object (``Kind/namespace/name``) waits."""
     if "actors" not in snapshot.memo:
         index: dict[str, list[Object]] = {}
@@ -204,16 +204,16 @@ def list_programs(snapshot: ClusterSnapshot, key: str) -> Iterator[Program]:
         workloads = tuple(actor["status"]["workloads"])
         role = actor["spec"]["role"]
         title = ROLES[role].title.format(program=actor["spec"]["program"])
-        yield Program(role, title, workloads, any(_is_ready(snapshot, workload) for workload in workloads))
+        yield AwaitedProgram(role, title, workloads, any(_is_ready(snapshot, workload) for workload in workloads))
 
 
-def list_filters(snapshot: ClusterSnapshot, program: Program) -> list[str]:
+def list_filters(snapshot: ClusterSnapshot, program: AwaitedProgram) -> list[str]:
     """The arguments with which a program ignores objects (`watch.watched_kinds` keeps them)."""
     workloads = (snapshot.find(*key.split("/")) or {} for key in program.workloads)
     return [argument for workload in workloads for argument in get_spec(workload).get("filters") or ()]
 
 
-def list_program_lines(snapshot: ClusterSnapshot, program: Program) -> Iterator[tuple[str, str]]:
+def list_program_lines(snapshot: ClusterSnapshot, program: AwaitedProgram) -> Iterator[tuple[str, str]]:
     """Yield the collected log lines of a program, each after the key of its log (``namespace/pod/container``)."""
     prefixes = tuple(f"{workload.partition('/')[2]}-" for workload in program.workloads)
     for source, lines in snapshot.logs.items():
@@ -221,7 +221,7 @@ def list_program_lines(snapshot: ClusterSnapshot, program: Program) -> Iterator[
             yield from ((source, line) for line in lines)
 
 
-def list_mentions(snapshot: ClusterSnapshot, program: Program, obj: Object) -> list[str]:
+def list_mentions(snapshot: ClusterSnapshot, program: AwaitedProgram, obj: Object) -> list[str]:
     """The lines of a program's log that name an object (``namespace/name``), the newest first."""
     key = f"{get_namespace(obj)}/{get_name(obj)}"
     lines = [line for _, line in list_program_lines(snapshot, program) if key in line]

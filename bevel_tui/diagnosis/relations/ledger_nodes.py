@@ -35,9 +35,9 @@ from bevel_tui.records.snapshot import (
     ClusterSnapshot,
     LedgerFigures,
     NetworkFacts,
-    PlannedStep,
     ProgramAnswer,
     Snapshot,
+    SnapshotStep,
 )
 
 #: seconds in which nodes find each other after a start or a join. Simulated nodes need no time, but timestamps have whole seconds
@@ -156,7 +156,7 @@ def _list_unasked(network: NetworkFacts, state: NodeState, answering_hosts: Cont
 
 
 def _read_pods(
-    snapshot: Snapshot, unseen: NodeState, step: PlannedStep | None, metrics: NodeMetrics | None
+    snapshot: Snapshot, unseen: NodeState, step: SnapshotStep | None, metrics: NodeMetrics | None
 ) -> NodeState:
     cluster, namespace = snapshot.cluster(unseen.cluster), unseen.node.namespace
     if step is None or cluster is None or cluster.access.state != "ok" or not cluster.covers(namespace):

@@ -17,7 +17,12 @@ from bevel_tui.diagnosis.object_fields import (
     workload_of,
 )
 from bevel_tui.diagnosis.relations.autoscaling import is_ignored_by_autoscaler, waits_for_node
-from bevel_tui.diagnosis.relations.awaited_controllers import Program, list_mentions, list_program_lines, list_programs
+from bevel_tui.diagnosis.relations.awaited_controllers import (
+    AwaitedProgram,
+    list_mentions,
+    list_program_lines,
+    list_programs,
+)
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
 from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
@@ -34,7 +39,7 @@ from bevel_tui.records.objects import (
     get_spec,
     has_ready_condition,
 )
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, PlannedStep, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, Snapshot, SnapshotStep
 
 #: apiserver: NewCallWebhookError. Logs may escape the quotation marks
 _FAILED_WEBHOOK = re.compile(r'failed calling webhook \\*"(?P<webhook>[^"\\]+)')
@@ -50,7 +55,7 @@ _ABOUT_ONE_POD = re.compile(r'"pod": ?["{]', re.IGNORECASE)
 _DATA_SOURCE = re.compile(r"DataSource Type (?P<kind>\w+) by Name (?P<name>[\w.-]+)")
 
 
-class Thing(NamedTuple):
+class Dependency(NamedTuple):
     """An object, or an item that is not a Kubernetes object: ``Release``, ``Host``, ``Vault``, ``Cluster``.
     `namespace` is empty if it has none."""
 
@@ -60,22 +65,22 @@ class Thing(NamedTuple):
     name: str
 
 
-def parse_key(cluster: str, key: str) -> Thing:
+def parse_key(cluster: str, key: str) -> Dependency:
     """Parse ``Kind/namespace/name``, the format in findings and plans. The prefix ``@cluster/`` refers to another
     cluster."""
     if key.startswith("@"):
         cluster, _, key = key[1:].partition("/")
     kind, _, namespace_and_name = key.partition("/")
     key_namespace, _, key_name = namespace_and_name.partition("/")
-    return Thing(cluster, kind, key_namespace, key_name)
+    return Dependency(cluster, kind, key_namespace, key_name)
 
 
-def locate_finding(finding: Finding) -> Thing:
+def locate_finding(finding: Finding) -> Dependency:
     """The thing that a finding is about."""
-    return Thing(finding.cluster, finding.kind, finding.namespace or "", finding.name)
+    return Dependency(finding.cluster, finding.kind, finding.namespace or "", finding.name)
 
 
-def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> Thing:
+def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> Dependency:
     """The ledger node behind an endpoint. It has a namespace only if another organization in its cluster uses the same name."""
     if "namespaces of nodes" not in snapshot.memo:
         index: dict[tuple[str, str], set[str]] = {}
@@ -83,15 +88,15 @@ def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> Thing:
             index.setdefault((each.cluster, each.release), set()).add(each.service_namespace)
         snapshot.memo["namespaces of nodes"] = index
     is_ambiguous = len(snapshot.memo["namespaces of nodes"][endpoint.cluster, endpoint.release]) > 1
-    return Thing(endpoint.cluster, "Ledger", endpoint.service_namespace if is_ambiguous else "", endpoint.release)
+    return Dependency(endpoint.cluster, "Ledger", endpoint.service_namespace if is_ambiguous else "", endpoint.release)
 
 
-def _is_endpoint_of(endpoint: PlannedEndpoint, node: Thing) -> bool:
+def _is_endpoint_of(endpoint: PlannedEndpoint, node: Dependency) -> bool:
     is_same_release = (endpoint.cluster, endpoint.release) == (node.cluster, node.name)
     return is_same_release and node.namespace in {"", endpoint.service_namespace}
 
 
-def list_node_services(snapshot: Snapshot, node: Thing) -> Iterator[tuple[ClusterSnapshot, Object]]:
+def list_node_services(snapshot: Snapshot, node: Dependency) -> Iterator[tuple[ClusterSnapshot, Object]]:
     """Yield the Services of a ledger node, each after its cluster."""
     cluster = snapshot.cluster(node.cluster)
     if cluster is None:
@@ -111,17 +116,17 @@ class Needs:
     def __init__(self, snapshot: Snapshot) -> None:
         self.snapshot = snapshot
         self._clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
-        self._makers: dict[tuple[str, str], list[tuple[NetworkFacts, PlannedStep]]] | None = None
-        self._steps: dict[str, tuple[NetworkFacts, PlannedStep]] = {}
-        self._releases: dict[tuple[str, str, str], tuple[NetworkFacts, PlannedStep]] = {}
+        self._makers: dict[tuple[str, str], list[tuple[NetworkFacts, SnapshotStep]]] | None = None
+        self._steps: dict[str, tuple[NetworkFacts, SnapshotStep]] = {}
+        self._releases: dict[tuple[str, str, str], tuple[NetworkFacts, SnapshotStep]] = {}
         self._pods: dict[tuple[str, str, str, str], list[Object]] | None = None
         self._changed = [
-            (Thing(cluster.cluster, change.kind, change.namespace, change.name), change.release)
+            (Dependency(cluster.cluster, change.kind, change.namespace, change.name), change.release)
             for cluster in snapshot.clusters
             for change in cluster.changed
         ]
 
-    def of(self, thing: Thing) -> Iterator[Thing]:
+    def of(self, thing: Dependency) -> Iterator[Dependency]:
         """The direct dependencies of `thing`, the closest first."""
         cluster = self._clusters.get(thing.cluster)
         if thing.kind == "Host":
@@ -135,29 +140,29 @@ class Needs:
         elif thing.kind == "Ledger":
             yield from self._needs_of_ledger(thing)
         if thing.kind != "Cluster":
-            yield Thing(thing.cluster, "Cluster", "", thing.cluster)
+            yield Dependency(thing.cluster, "Cluster", "", thing.cluster)
 
-    def list_data_sources(self, cluster_name: str, place: str | None, messages: Iterable[str]) -> Iterator[Thing]:
+    def list_data_sources(self, cluster_name: str, place: str | None, messages: Iterable[str]) -> Iterator[Dependency]:
         """The snapshots from which a storage driver cannot restore a volume, according to its messages."""
         for match in filter(None, map(_DATA_SOURCE.search, messages)):
-            yield Thing(cluster_name, match["kind"], place or "", match["name"])
+            yield Dependency(cluster_name, match["kind"], place or "", match["name"])
 
-    def list_failed_webhooks(self, cluster_name: str, messages: Iterable[str]) -> Iterator[Thing]:
+    def list_failed_webhooks(self, cluster_name: str, messages: Iterable[str]) -> Iterator[Dependency]:
         """The configurations of the webhooks that the API server could not call, according to its messages."""
         cluster = self._clusters.get(cluster_name)
         hooks = {match["webhook"] for match in map(_FAILED_WEBHOOK.search, messages) if match}
         for kind in ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration") if hooks else ():
             for config in cluster.of(kind) if cluster is not None else ():
                 if any(hook.get("name") in hooks for hook in config.get("webhooks") or ()):
-                    yield Thing(cluster_name, kind, "", get_name(config))
+                    yield Dependency(cluster_name, kind, "", get_name(config))
 
-    def list_name_servers(self, cluster_name: str) -> Iterator[Thing]:
+    def list_name_servers(self, cluster_name: str) -> Iterator[Dependency]:
         """The Deployments of a cluster's DNS."""
         cluster = self._clusters.get(cluster_name)
         for deployment in filter(is_name_server, cluster.of("Deployment") if cluster is not None else ()):
-            yield Thing(cluster_name, "Deployment", "kube-system", get_name(deployment))
+            yield Dependency(cluster_name, "Deployment", "kube-system", get_name(deployment))
 
-    def list_ledger_pods(self, thing: Thing) -> Iterator[Thing]:
+    def list_ledger_pods(self, thing: Dependency) -> Iterator[Dependency]:
         """The pods in which a ledger node runs. Empty for other things."""
         if thing.kind != "Ledger":
             return
@@ -165,15 +170,15 @@ class Needs:
             place = thing._replace(namespace=get_namespace(service) or "")
             yield from self._selected_pods(cluster, place, get_spec(service).get("selector"))
 
-    def is_ledger_pod(self, pod: Thing) -> bool:
+    def is_ledger_pod(self, pod: Dependency) -> bool:
         """Whether a pod is behind an endpoint of a network."""
         endpoints = (endpoint for network in self.snapshot.networks for endpoint in network.endpoints)
         releases = {endpoint.release for endpoint in endpoints if endpoint.service_namespace == pod.namespace}
-        return any(pod in self.list_ledger_pods(Thing(pod.cluster, "Ledger", "", release)) for release in releases)
+        return any(pod in self.list_ledger_pods(Dependency(pod.cluster, "Ledger", "", release)) for release in releases)
 
     # ------------------------------------------------------------ objects
 
-    def _needs_of_object(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _needs_of_object(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         obj = cluster.find(thing.kind, thing.namespace or None, thing.name)
         for program in list_programs(cluster, f"{thing.kind}/{thing.namespace}/{thing.name}"):
             yield from self._locate_program(cluster, thing, obj, program)
@@ -184,7 +189,7 @@ class Needs:
             yield from self._steps_that_create(thing)
             yield from self._find_kustomizations(cluster, thing)
         elif thing.kind == "ExternalSecret" and (store := find_store(obj)):
-            yield Thing(thing.cluster, store.kind, store.namespace or "", store.name)
+            yield Dependency(thing.cluster, store.kind, store.namespace or "", store.name)
         elif thing.kind == "HelmRelease":
             yield from self._find_rejected_update(cluster, obj)
         elif thing.kind == "Pod":
@@ -207,13 +212,13 @@ class Needs:
                     yield thing._replace(kind="Release")
         elif thing.kind == "PersistentVolumeClaim":
             for helper in find_failed_helpers(cluster, obj):
-                yield Thing(thing.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
+                yield Dependency(thing.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
             class_name = get_spec(obj).get("storageClassName")
             if class_name:
-                yield Thing(thing.cluster, "StorageClass", "", str(class_name))
+                yield Dependency(thing.cluster, "StorageClass", "", str(class_name))
         elif thing.kind in ROUTE_KINDS:
             if class_name := get_spec(obj).get("ingressClassName"):
-                yield Thing(thing.cluster, "IngressClass", "", str(class_name))
+                yield Dependency(thing.cluster, "IngressClass", "", str(class_name))
             for service in list_backend_services(obj, thing.kind):
                 service_namespace, _, service_name = service.partition("/")
                 yield thing._replace(kind="Service", namespace=service_namespace, name=service_name)
@@ -221,11 +226,11 @@ class Needs:
                 secret = thing._replace(kind="Secret", name=str(entry.get("secretName")))
                 yield from self._find_related_objects(cluster, secret)
         if thing.namespace:
-            yield Thing(thing.cluster, "Namespace", "", thing.namespace)
+            yield Dependency(thing.cluster, "Namespace", "", thing.namespace)
 
     def _locate_program(
-        self, cluster: ClusterSnapshot, thing: Thing, obj: Object | None, program: Program
-    ) -> Iterator[Thing]:
+        self, cluster: ClusterSnapshot, thing: Dependency, obj: Object | None, program: AwaitedProgram
+    ) -> Iterator[Dependency]:
         """The program for which an object waits. Of a network plugin, which runs on every node, only the pod on the same
         node."""
         if program.role == "autoscaler" and not _owes_node(cluster, program, obj or {}):
@@ -244,7 +249,7 @@ class Needs:
                 if program.role != "mounts" or not has_ready_condition(pod):
                     yield pod_thing
 
-    def _find_related_objects(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _find_related_objects(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         """The objects of RELATED kinds that belong to an object, or that create a Secret."""
         for kind in RELATED:
             for obj in cluster.of(kind):
@@ -254,41 +259,41 @@ class Needs:
                 ):
                     yield thing._replace(kind=kind, name=get_name(obj))
 
-    def _find_secret_definitions(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _find_secret_definitions(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         """The objects from which an operator should create a missing Secret."""
         for kind in SECRET_DEFINITIONS:
             for definition in cluster.of(kind):
                 if identify_secret(definition) == f"{thing.kind}/{thing.namespace}/{thing.name}":
                     yield thing._replace(kind=kind, name=get_name(definition))
 
-    def _find_kustomizations(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _find_kustomizations(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         """The Kustomizations that may have a missing Secret or ConfigMap."""
         for obj in cluster.of("Kustomization") if thing.kind in {"Secret", "ConfigMap"} else ():
             if find_target_namespace(obj) == thing.namespace:
-                yield Thing(thing.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
+                yield Dependency(thing.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
 
-    def _find_rejected_update(self, cluster: ClusterSnapshot, release: Object) -> Iterator[Thing]:
+    def _find_rejected_update(self, cluster: ClusterSnapshot, release: Object) -> Iterator[Dependency]:
         """The Kustomization whose error names a HelmRelease, so that the release lacks its newest changes."""
         mention = f"HelmRelease/{get_namespace(release)}/{get_name(release)} "
         for obj in cluster.of("Kustomization"):
             if mention in str((find_condition(obj, "Ready") or {}).get("message")):
-                yield Thing(cluster.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
+                yield Dependency(cluster.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
 
-    def _find_issuers(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _find_issuers(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         """The issuers of a certificate."""
         for kind in ISSUERS if thing.kind in {"Certificate", "CertificateRequest"} else ():
             for issuer in cluster.of(kind):
-                yield Thing(thing.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
+                yield Dependency(thing.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
 
     def _selected_pods(
-        self, cluster: ClusterSnapshot, thing: Thing, selector: Mapping[str, str] | None
-    ) -> Iterator[Thing]:
+        self, cluster: ClusterSnapshot, thing: Dependency, selector: Mapping[str, str] | None
+    ) -> Iterator[Dependency]:
         """The pods in the same namespace that match the selector."""
         for pod in find_selected(cluster, "Pod", thing.namespace, selector or {}):
             yield thing._replace(kind="Pod", name=get_name(pod))
 
-    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Object) -> Iterator[Thing]:
-        here = Thing(cluster.cluster, "", get_namespace(pod) or "", "")
+    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Object) -> Iterator[Dependency]:
+        here = Dependency(cluster.cluster, "", get_namespace(pod) or "", "")
         for kind, mounted_name in list_mounted_objects(pod):
             if kind == "PersistentVolumeClaim" or (
                 cluster.knows(kind) and cluster.find(kind, here.namespace, mounted_name) is None
@@ -305,9 +310,9 @@ class Needs:
         yield from self._missing_job_results(cluster, here, pod)
         node = get_spec(pod).get("nodeName")
         if node:
-            yield Thing(cluster.cluster, "Node", "", str(node))
+            yield Dependency(cluster.cluster, "Node", "", str(node))
 
-    def _find_changed_objects(self, cluster: ClusterSnapshot, here: Thing, pod: Object) -> Iterator[Thing]:
+    def _find_changed_objects(self, cluster: ClusterSnapshot, here: Dependency, pod: Object) -> Iterator[Dependency]:
         """The pod's workload and mounted objects, if they differ from their release."""
         if self._changed:
             read = {*list_mounted_objects(pod), workload_of(cluster, pod, "Pod")}
@@ -318,7 +323,7 @@ class Needs:
                 ) in read:
                     yield thing
 
-    def _missing_job_results(self, cluster: ClusterSnapshot, here: Thing, pod: Object) -> Iterator[Thing]:
+    def _missing_job_results(self, cluster: ClusterSnapshot, here: Dependency, pod: Object) -> Iterator[Dependency]:
         """Missing objects that the Jobs of a pod's release, or of those before it, should have created. Bevel's init containers wait for them
         without mounting them. Pods of Jobs are excluded, because they create these objects."""
         kind, workload_name = workload_of(cluster, pod, "Pod")
@@ -339,7 +344,7 @@ class Needs:
                 ):
                     yield product
 
-    def _pods_of(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _pods_of(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         if self._pods is None:
             self._pods = {}
             for each_cluster in self.snapshot.clusters:
@@ -353,13 +358,15 @@ class Needs:
             kind = "Pod" if "containers" in get_spec(obj) else "ReplicaSet"
             yield thing._replace(kind=kind, name=get_name(obj))
 
-    def _workloads_behind(self, cluster: ClusterSnapshot, thing: Thing, selector: Mapping[str, str]) -> Iterator[Thing]:
+    def _workloads_behind(
+        self, cluster: ClusterSnapshot, thing: Dependency, selector: Mapping[str, str]
+    ) -> Iterator[Dependency]:
         """The workloads whose pods a Service selects, even if they have no pods."""
         for kind in ("StatefulSet", "Deployment", "DaemonSet"):
             for obj in find_selected(cluster, kind, thing.namespace, selector):
                 yield thing._replace(kind=kind, name=get_name(obj))
 
-    def _missing_workloads(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _missing_workloads(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         """Missing workloads that the plan lists in the same release as a Service."""
         for _, step in self._index_plan().get((thing.cluster, f"Service/{thing.namespace}/{thing.name}"), ()):
             for key in step.renders:
@@ -372,7 +379,7 @@ class Needs:
 
     # ------------------------------------------------------------ plans
 
-    def _index_plan(self) -> dict[tuple[str, str], list[tuple[NetworkFacts, PlannedStep]]]:
+    def _index_plan(self) -> dict[tuple[str, str], list[tuple[NetworkFacts, SnapshotStep]]]:
         if self._makers is None:
             self._makers = {}
             for network in self.snapshot.networks:
@@ -384,7 +391,7 @@ class Needs:
                         self._makers.setdefault((step.cluster, key), []).append((network, step))
         return self._makers
 
-    def _steps_that_create(self, thing: Thing) -> Iterator[Thing]:
+    def _steps_that_create(self, thing: Dependency) -> Iterator[Dependency]:
         """The step that should have created a missing object. Not for rendered objects of installed releases, because
         these were deleted later."""
         key = f"{thing.kind}/{thing.namespace}/{thing.name}"
@@ -392,22 +399,22 @@ class Needs:
             if thing.kind == "Job" or key not in step.renders or not self._is_installed(step):
                 yield from self._step(network, step)
 
-    def _is_installed(self, step: PlannedStep) -> bool:
+    def _is_installed(self, step: SnapshotStep) -> bool:
         cluster = self._clusters.get(step.cluster)
         return cluster is not None and any(
             (r.namespace, r.name, r.status) == (step.namespace, step.release, "deployed") for r in cluster.releases
         )
 
-    def _step(self, network: NetworkFacts, step: PlannedStep) -> Iterator[Thing]:
+    def _step(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[Dependency]:
         if step.release:
             for key in step.renders:
                 if key.partition("/")[0] in WORKLOADS:
                     yield parse_key(step.cluster, key)
-            yield Thing(step.cluster, "Release", step.namespace or "", step.release)
+            yield Dependency(step.cluster, "Release", step.namespace or "", step.release)
         else:
             yield from self._preceding_releases(network, step)
 
-    def _preceding_releases(self, network: NetworkFacts, step: PlannedStep) -> Iterator[Thing]:
+    def _preceding_releases(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[Dependency]:
         """The releases that precede a step of the plan."""
         visited_steps: set[str] = set()
         waiting = list(step.needs)
@@ -420,7 +427,7 @@ class Needs:
             if network_and_step is None:
                 continue
             if network_and_step[1].release:
-                yield Thing(
+                yield Dependency(
                     network_and_step[1].cluster,
                     "Release",
                     network_and_step[1].namespace or "",
@@ -429,7 +436,7 @@ class Needs:
             else:
                 waiting += network_and_step[1].needs
 
-    def _needs_of_release(self, thing: Thing) -> Iterator[Thing]:
+    def _needs_of_release(self, thing: Dependency) -> Iterator[Dependency]:
         self._index_plan()
         yield from self._find_flux_release(thing.cluster, thing.namespace, thing.name)
         network_and_step = self._releases.get((thing.cluster, thing.namespace, thing.name))
@@ -443,14 +450,14 @@ class Needs:
             yield from self._first_missing_release(network, step)
             yield from self._preceding_releases(network, step)
 
-    def _find_flux_release(self, cluster_name: str, place: str, release: str) -> Iterator[Thing]:
+    def _find_flux_release(self, cluster_name: str, place: str, release: str) -> Iterator[Dependency]:
         """The HelmRelease from which Flux installs a release into a namespace."""
         cluster = self._clusters.get(cluster_name)
         for obj in cluster.of("HelmRelease") if cluster is not None else ():
             if identify_helm_release(obj) == (place, release):
-                yield Thing(cluster_name, "HelmRelease", get_namespace(obj) or "", get_name(obj))
+                yield Dependency(cluster_name, "HelmRelease", get_namespace(obj) or "", get_name(obj))
 
-    def _first_missing_release(self, network: NetworkFacts, step: PlannedStep) -> Iterator[Thing]:
+    def _first_missing_release(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[Dependency]:
         """The first missing release of the cluster, at which HELM-MISSING is reported."""
         cluster = self._clusters.get(step.cluster)
         installed_releases = {(r.namespace, r.name) for r in cluster.releases} if cluster is not None else set()
@@ -459,12 +466,12 @@ class Needs:
         for candidate in network.steps:
             here = candidate.release and candidate.managed and candidate.cluster == step.cluster
             if here and (candidate.namespace, candidate.release) not in installed_releases:
-                yield Thing(candidate.cluster, "Release", candidate.namespace or "", str(candidate.release))
+                yield Dependency(candidate.cluster, "Release", candidate.namespace or "", str(candidate.release))
                 return
 
     # ------------------------------------------------------------ addresses
 
-    def _needs_of_host(self, thing: Thing) -> Iterator[Thing]:
+    def _needs_of_host(self, thing: Dependency) -> Iterator[Dependency]:
         """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
         self._index_plan()
         for network in self.snapshot.networks:
@@ -476,10 +483,10 @@ class Needs:
                 ):
                     continue
                 if not is_local_address and (endpoint.cluster, endpoint.host) != (thing.cluster, thing.name):
-                    yield Thing(endpoint.cluster, "Host", "", endpoint.host)
+                    yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
                 domain = network.domains.get(endpoint.cluster)
                 if domain:
-                    yield Thing(endpoint.cluster, "Domain", "", domain)
+                    yield Dependency(endpoint.cluster, "Domain", "", domain)
                 yield from self._claimants(endpoint)
                 release_key = (endpoint.cluster, endpoint.service_namespace, endpoint.release)
                 for changed_object, release in self._changed:
@@ -494,14 +501,14 @@ class Needs:
                     yield from self._find_deleted_routes(step)
                 if endpoint.gateway:
                     target_namespace, _, service_name = endpoint.gateway.partition("/")
-                    yield Thing(endpoint.cluster, "Service", target_namespace, service_name)
-                yield Thing(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
+                    yield Dependency(endpoint.cluster, "Service", target_namespace, service_name)
+                yield Dependency(endpoint.cluster, "Service", endpoint.service_namespace, endpoint.service_name)
                 yield from self._find_flux_release(endpoint.cluster, endpoint.service_namespace, endpoint.release)
                 if step is not None:
-                    yield Thing(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
+                    yield Dependency(endpoint.cluster, "Release", endpoint.service_namespace, endpoint.release)
                     yield from self._step(network, step)
 
-    def _find_deleted_routes(self, step: PlannedStep) -> list[Thing]:
+    def _find_deleted_routes(self, step: SnapshotStep) -> list[Dependency]:
         """The missing objects of an installed release, if a route is among them. HELM-GONE is reported at any one of them."""
         cluster = self._clusters.get(step.cluster)
         if cluster is None or not self._is_installed(step):
@@ -515,33 +522,33 @@ class Needs:
         ]
         return missing if any(thing.kind in ROUTES for thing in missing) else []
 
-    def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[Thing]:
+    def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[Dependency]:
         """The Ingresses and Mappings with this host, after the gateway's Listeners."""
         cluster = self._clusters.get(endpoint.cluster)
         for listener in cluster.of("Listener") if cluster is not None else ():
-            yield Thing(endpoint.cluster, "Listener", get_namespace(listener) or "", get_name(listener))
+            yield Dependency(endpoint.cluster, "Listener", get_namespace(listener) or "", get_name(listener))
         for kind in ROUTE_KINDS:
             for route in cluster.of(kind) if cluster is not None else ():
                 has_port = kind == "TCPRoute" and any(each.port == endpoint.port for each in read_routes(kind, [route]))
                 if has_port or endpoint.host in list_route_hosts(route, kind):
-                    yield Thing(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
+                    yield Dependency(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
 
-    def _needs_of_domain(self, cluster: ClusterSnapshot, thing: Thing) -> Iterator[Thing]:
+    def _needs_of_domain(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
         """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
         have no address, and the external-dns whose filter includes the domain."""
         services = [service for service in cluster.of("Service") if _has_name_in(thing.name, announced(service))]
         for service in services:
-            yield Thing(thing.cluster, "Service", get_namespace(service) or "", get_name(service))
+            yield Dependency(thing.cluster, "Service", get_namespace(service) or "", get_name(service))
         for route in () if services else cluster.of("Ingress"):
             if _has_name_in(thing.name, list_route_hosts(route, "Ingress")) and not has_address(route):
-                yield Thing(thing.cluster, "Ingress", get_namespace(route) or "", get_name(route))
+                yield Dependency(thing.cluster, "Ingress", get_namespace(route) or "", get_name(route))
         for program in list_programs(cluster, f"Domain//{thing.name}"):
             for workload in (parse_key(thing.cluster, key) for key in program.workloads):
                 settings = read_scope_settings(cluster.find(workload.kind, workload.namespace, workload.name) or {})
                 if has_common_domain(thing.name, settings.get("--domain-filter", "")):
                     yield workload
 
-    def _needs_of_ledger(self, thing: Thing) -> Iterator[Thing]:
+    def _needs_of_ledger(self, thing: Dependency) -> Iterator[Dependency]:
         """The pods and endpoints of a ledger's node and the programs that it waits for, then all others in its network."""
         yield from self.list_ledger_pods(thing)
         for network in self.snapshot.networks:
@@ -549,21 +556,21 @@ class Needs:
             if not own_endpoints:
                 continue
             for endpoint in own_endpoints:
-                yield Thing(endpoint.cluster, "Host", "", endpoint.host)
+                yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
             if cluster := self._clusters.get(thing.cluster):
                 for program in list_programs(cluster, f"Ledger/{thing.namespace}/{thing.name}"):
                     yield from self._locate_program(cluster, thing, None, program)
             for endpoint in network.endpoints:
                 if endpoint not in own_endpoints:
                     yield locate_node(self.snapshot, endpoint)
-                    yield Thing(endpoint.cluster, "Host", "", endpoint.host)
+                    yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
 
 
 def _has_name_in(domain: str, hosts: Iterable[str]) -> bool:
     return any(f".{host.strip('.')}".endswith(f".{domain}") for host in hosts)
 
 
-def _owes_node(cluster: ClusterSnapshot, autoscaler: Program, pod: Object) -> bool:
+def _owes_node(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Object) -> bool:
     """Whether an autoscaler has promised a node for a pod, or has a lasting problem and has not answered a pod that lacks room."""
     if waits_for_node(cluster, pod):
         return True

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.rules.not_yet_created import is_gone, lost_organization
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, find_condition, get_name, get_namespace, get_status
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedStep, ReleaseState, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
 #: seconds after which a pending operation counts as interrupted (ten minutes, as in the engine's repair table)
 _DEAD = 600.0
@@ -151,7 +151,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
             )
 
 
-def _has_claims(cluster: ClusterSnapshot, step: PlannedStep) -> bool:
+def _has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether a StatefulSet of a release has left volumes, which shows that its node has run."""
     endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
     claims = cluster.of("PersistentVolumeClaim")
@@ -249,7 +249,7 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
         )
 
 
-def _lost_organization_finding(cluster: ClusterSnapshot, missing: Sequence[PlannedStep]) -> Finding:
+def _lost_organization_finding(cluster: ClusterSnapshot, missing: Sequence[SnapshotStep]) -> Finding:
     first = missing[0]
     return make_finding(
         "HELM-MISSING",
@@ -266,7 +266,7 @@ def _lost_organization_finding(cluster: ClusterSnapshot, missing: Sequence[Plann
     )
 
 
-def _has_workload(cluster: ClusterSnapshot, step: PlannedStep) -> bool:
+def _has_workload(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether a release is installed without a record of Helm in its namespace, by Argo CD or Flux."""
     workloads = [key for key in step.renders if key.partition("/")[0] in PROGRAMS]
     return any(cluster.find(*key.split("/", 2)) is not None for key in workloads)
@@ -313,7 +313,7 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
                 )
 
 
-def _report_deleted_secret(network: str, cluster: ClusterSnapshot, step: PlannedStep) -> Iterator[Finding]:
+def _report_deleted_secret(network: str, cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[Finding]:
     """Report HELM-GONE for a Secret that the deployment creates from the preset, such as a login for an image registry."""
     for key in step.renders:
         kind, secret_namespace, secret_name = key.split("/", 2)
@@ -387,7 +387,7 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
                     break
 
 
-def _find_ready_sets(cluster: ClusterSnapshot, step: PlannedStep) -> Iterator[Object]:
+def _find_ready_sets(cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[Object]:
     """The StatefulSets of a release that are ready, and old enough to have created their objects."""
     for key in step.renders:
         stateful_set = cluster.find("StatefulSet", *key.split("/", 2)[1:]) if key.startswith("StatefulSet/") else None
@@ -398,7 +398,7 @@ def _find_ready_sets(cluster: ClusterSnapshot, step: PlannedStep) -> Iterator[Ob
 
 
 def _deleted_result(
-    cluster: ClusterSnapshot, step: PlannedStep, creator: tuple[str, Object], kind: str, object_name: str
+    cluster: ClusterSnapshot, step: SnapshotStep, creator: tuple[str, Object], kind: str, object_name: str
 ) -> Finding:
     """The finding for an object that a Job or StatefulSet had created. Another run could create another key."""
     creator_kind, obj = creator

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.network_presence import at_work, has_inventory
 from bevel_tui.records.network_record import CREATED, HOME, founding_name
 from bevel_tui.records.objects import find_condition
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedStep, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.records.steps import ObjectRef
 
 #: seconds after the end of a Job in which its results may not have been observed yet
@@ -75,8 +75,8 @@ def find_pending_objects(snapshot: Snapshot, cluster: ClusterSnapshot) -> Pendin
     return frozenset(refs)
 
 
-def _by_cluster(network: NetworkFacts) -> dict[str, list[tuple[PlannedStep, str, str | None, str]]]:
-    objects_by_cluster: dict[str, list[tuple[PlannedStep, str, str | None, str]]] = {}
+def _by_cluster(network: NetworkFacts) -> dict[str, list[tuple[SnapshotStep, str, str | None, str]]]:
+    objects_by_cluster: dict[str, list[tuple[SnapshotStep, str, str | None, str]]] = {}
     for step in network.steps:
         for key in (*step.renders, *step.produces):
             kind, namespace, name = key.split("/", 2)
@@ -84,7 +84,7 @@ def _by_cluster(network: NetworkFacts) -> dict[str, list[tuple[PlannedStep, str,
     return objects_by_cluster
 
 
-def _may_be_written(cluster: ClusterSnapshot, step: PlannedStep) -> bool:
+def _may_be_written(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether a Job of the step is still running or has just ended, so that it may create the object."""
     for key in step.renders:
         kind, namespace, name = key.split("/", 2)

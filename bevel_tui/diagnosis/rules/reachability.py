@@ -22,7 +22,13 @@ from bevel_tui.diagnosis.object_fields import containers, find_service_pods, quo
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
-from bevel_tui.diagnosis.rules.dependencies import Thing, is_address, list_node_services, locate_finding, locate_node
+from bevel_tui.diagnosis.rules.dependencies import (
+    Dependency,
+    is_address,
+    list_node_services,
+    locate_finding,
+    locate_node,
+)
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
@@ -123,7 +129,9 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
             cause = f"{cause} The gateway timed out."
             remedy = _CHECK_BACKEND
         last_lines = (
-            _read_last_lines(snapshot, Thing(cluster, kind, object_namespace or "", name)) if code in _STOPPED else ()
+            _read_last_lines(snapshot, Dependency(cluster, kind, object_namespace or "", name))
+            if code in _STOPPED
+            else ()
         )
         if last_lines:
             sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
@@ -210,7 +218,7 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
     return f"The node's log ends with: {'; '.join(lines[-3:])}", UNKNOWN if is_other_wait else check_remedy
 
 
-def _read_last_lines(snapshot: Snapshot, node: Thing) -> tuple[str, ...]:
+def _read_last_lines(snapshot: Snapshot, node: Dependency) -> tuple[str, ...]:
     """The last lines in the logs of a ledger node, if it has reported no error."""
     for lines in _list_node_logs(snapshot, node):
         if lines and not any(map(is_complaint, lines)):
@@ -218,7 +226,7 @@ def _read_last_lines(snapshot: Snapshot, node: Thing) -> tuple[str, ...]:
     return ()
 
 
-def _list_node_logs(snapshot: Snapshot, node: Thing) -> Iterator[tuple[str, ...]]:
+def _list_node_logs(snapshot: Snapshot, node: Dependency) -> Iterator[tuple[str, ...]]:
     """Yield the collected lines of each container of a ledger node."""
     for cluster, service in list_node_services(snapshot, node):
         place = service["metadata"].get("namespace")

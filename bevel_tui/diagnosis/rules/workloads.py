@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.files import expand_pattern
-from bevel_tui.diagnosis.messages.admission_refusals import Refusal, explain_refusal, find_refusal
+from bevel_tui.diagnosis.messages.admission_refusals import AdmissionRefusal, explain_refusal, find_refusal
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, events_about, last_seen, quote, selects
@@ -151,7 +151,7 @@ _CREATORS = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
 _ELSEWHERE = re.compile(r"error looking up service account|already exists|object is being deleted")
 #: messages that are only temporary for new workloads
 _TEMPORARY = re.compile(r"try again")
-_OTHER = Refusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
+_OTHER = AdmissionRefusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
 _HOOK = re.compile(r'failed calling webhook "(?P<webhook>[^"]+)"')
 #: the part of a message before the reason for a failed call
 _CALL = re.compile(r'.*failed calling webhook "[^"]+": (?:failed to call webhook: )?(?:Post \S+: )?')
@@ -207,7 +207,9 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
                 )
 
 
-def _refusal_finding(snapshot: ClusterSnapshot, kind: str, obj: Object, refusal: Refusal, message: str) -> Finding:
+def _refusal_finding(
+    snapshot: ClusterSnapshot, kind: str, obj: Object, refusal: AdmissionRefusal, message: str
+) -> Finding:
     object_namespace = get_namespace(obj) or ""
     quotas = _describe_quotas(snapshot, object_namespace) if refusal.code == "QUOTA" else ()
     # a snapshot keeps the account in the workload's own spec

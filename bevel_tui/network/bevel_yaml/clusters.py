@@ -7,7 +7,7 @@ import re
 from typing import Any
 from urllib.parse import urlsplit
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, Node, Part, Reading
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, Reading, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import MIRROR_PATTERN
 from bevel_tui.records.preset_problem import printable
@@ -51,7 +51,7 @@ def read_gateway(reading: Reading) -> dict[str, Any]:
     return settings
 
 
-def read_single_ports(ports_node: Node) -> list[int]:
+def read_single_ports(ports_node: YamlValue) -> list[int]:
     """The ports below `ports`: a list, one number, or numbers with commas between them, as in Bevel before 1.0."""
     node = ports_node.get("ports")
     values = node.data if isinstance(node.data, tuple) else re.split(r"[,\s]+", str(node.data or ""))
@@ -59,7 +59,7 @@ def read_single_ports(ports_node: Node) -> list[int]:
     return [int(value) for value in map(str, values) if re.fullmatch(r"[0-9]{1,5}", value)]
 
 
-def _read_port_range(reading: Reading, env: Node) -> str:
+def _read_port_range(reading: Reading, env: YamlValue) -> str:
     ports_node = env.get("ambassadorPorts")
     node_ports = PLATFORMS[reading.network.text("type")].nodes_by_address and reading.gateway == "none"
     low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
@@ -166,7 +166,7 @@ def registry_host(url: str) -> str | None:
 
 def read_vault(reading: Reading) -> dict[str, Any] | None:
     """The preset's `read_vault`, from the organizations' entries, which must be equal."""
-    entries: list[tuple[str, str, Node]] = []
+    entries: list[tuple[str, str, YamlValue]] = []
     token = None
     for organization in reading.organizations:
         node = organization.get("vault")
@@ -211,7 +211,7 @@ def _is_url(text: str) -> bool:
         return False
 
 
-def read_clusters(reading: Reading, part: Part) -> tuple[list[dict[str, Any]], dict[str, str]]:
+def read_clusters(reading: Reading, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
     """The preset's `read_clusters`, one for each context, and the cluster of each organization."""
     clusters_by_context: dict[tuple[str, str], dict[str, Any]] = {}
     homes: dict[str, str] = {}
@@ -282,7 +282,7 @@ def _source_ranges(reading: Reading) -> str | None:
 
 def _build_cluster(
     reading: Reading,
-    organization: Node,
+    organization: YamlValue,
     file: str,
     context: str,
     earlier_clusters: dict[tuple[str, str], dict[str, Any]],
@@ -317,7 +317,7 @@ def _build_cluster(
     return cluster
 
 
-def _read_domain(reading: Reading, organization: Node) -> str | None:
+def _read_domain(reading: Reading, organization: YamlValue) -> str | None:
     suffix = organization.text("external_url_suffix")
     if reading.gateway == "none" and not PLATFORMS[reading.network.text("type")].nodes_by_address:
         if suffix and not suffix.endswith(_LOCAL):
@@ -328,13 +328,13 @@ def _read_domain(reading: Reading, organization: Node) -> str | None:
     return suffix or None
 
 
-def read_own_domain(reading: Reading, cluster: dict[str, Any], organization: Node) -> str | None:
+def read_own_domain(reading: Reading, cluster: dict[str, Any], organization: YamlValue) -> str | None:
     """The domain of an organization, if it differs from that of its cluster (`organizations[].domain`)."""
     domain = _read_domain(reading, organization)
     return domain if domain != cluster.get("domain") else None
 
 
-def _note_differences(cluster: dict[str, Any], organization: Node) -> None:
+def _note_differences(cluster: dict[str, Any], organization: YamlValue) -> None:
     """Note organizations of one context with different providers, because a preset has one for each cluster."""
     provider = organization.text("cloud_provider")
     if provider and provider != cluster.get("provider", provider if provider not in PROVIDERS else "other"):
@@ -344,7 +344,7 @@ def _note_differences(cluster: dict[str, Any], organization: Node) -> None:
         )
 
 
-def _add_address(cluster: dict[str, Any], organization: Node, part: Part) -> None:
+def _add_address(cluster: dict[str, Any], organization: YamlValue, part: ImportedPlatform) -> None:
     """The address of a cluster (Indy), and the name under which the load balancer reserves it."""
     node = part.addresses.get(organization.text("name"))
     if node is None:

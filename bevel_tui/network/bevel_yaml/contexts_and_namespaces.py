@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from bevel_tui.network.bevel_yaml import older_forms
 from bevel_tui.network.load import read_tree
 from bevel_tui.network.validation_messages import describe_rejection
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, Reading, Source
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, Reading, YamlDocument
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
@@ -17,7 +17,7 @@ from bevel_tui.records.text.strict_yaml_parser import split_lines
 
 
 @dataclass(frozen=True, slots=True)
-class Places:
+class ImportedLocations:
     """`name` is network.name as a preset can have it, or empty. `namespaces`: organization -> the namespace that Bevel's
     playbooks create."""
 
@@ -27,7 +27,7 @@ class Places:
     namespaces: Mapping[str, str]
 
 
-def read_places(text: str, source: str, contexts: Mapping[str, str]) -> Places:
+def read_places(text: str, source: str, contexts: Mapping[str, str]) -> ImportedLocations:
     """Read a network.yaml. `contexts`: organization -> context, replacing those in the file.
 
     Raises BevelError: PRESET_SYNTAX if the file is not a YAML document, NETWORK_YAML if it has no platform or no
@@ -35,7 +35,7 @@ def read_places(text: str, source: str, contexts: Mapping[str, str]) -> Places:
     """
     source_name = printable(source, 200)
     tree, _ = older_forms.normalize(read_tree(text, source_name))
-    reading = Reading(Source(tree, split_lines(text)), Options(), describe_rejection)
+    reading = Reading(YamlDocument(tree, split_lines(text)), Options(), describe_rejection)
     record = PLATFORMS.get(reading.network.text("type"))
     if record is None:
         raise BevelError(Code.NETWORK_YAML, f"network.type in {source_name} is not a Bevel platform")
@@ -54,4 +54,4 @@ def read_places(text: str, source: str, contexts: Mapping[str, str]) -> Places:
     if not contexts_by_organization:
         raise BevelError(Code.NETWORK_YAML, f"{source_name} lists no organizations")
     name = re.sub(r"[^a-z0-9]+", "-", reading.network.text("name").lower())[:40].strip("-")
-    return Places(record.name, name, tuple(dict.fromkeys(contexts_by_organization.values())), namespaces)
+    return ImportedLocations(record.name, name, tuple(dict.fromkeys(contexts_by_organization.values())), namespaces)

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.network.bevel_yaml.clusters import read_single_ports
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import ADDRESSES, Node, Reading, doubt_note, walk_values
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import ADDRESSES, Reading, YamlValue, doubt_note, walk_values
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import printable
@@ -63,7 +63,7 @@ def _check_gateway_ports(reading: Reading) -> Iterator[Note]:
     low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
     opened = set(range(low, high + 1)) if low is not None and high is not None else set()
     opened |= set(read_single_ports(ports_node))
-    first_uses: dict[tuple[str, int], Node] = {}
+    first_uses: dict[tuple[str, int], YamlValue] = {}
     for organization in reading.organizations:
         context = organization.get("k8s").text("context")
         for node in walk_values(organization.get("services")):

@@ -18,7 +18,14 @@ from bevel_tui.network.load import read_tree, validate_data
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.network.validation_messages import describe_rejection
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Node, Options, Part, Reading, Source, default_subject
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
+    ImportedPlatform,
+    Options,
+    Reading,
+    YamlDocument,
+    YamlValue,
+    default_subject,
+)
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import HEADINGS, Note, NoteKind, merge_notes
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -89,7 +96,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
     source_name = printable(source, 200)
     tree = read_tree(text, source_name)
     tree, form_notes = older_forms.normalize(tree)
-    reading = Reading(Source(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
+    reading = Reading(YamlDocument(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
     for problem in tree.problems:
         reading.source.notes.append(
             Note("refused", format_path(problem.path), problem.message, (tree.line(problem.path),))
@@ -156,7 +163,7 @@ def _read_network(reading: Reading, source: str) -> Network | None:
 def _check_statuses(reading: Reading) -> None:
     """Check the status of organizations. Bevel's playbooks created ``existing`` ones, under other names. ``deleted``
     ones are left out."""
-    nodes_by_status: dict[str, list[Node]] = {"existing": [], "delete": []}
+    nodes_by_status: dict[str, list[YamlValue]] = {"existing": [], "delete": []}
     _collect_statuses(reading.network, nodes_by_status)
     for node in nodes_by_status["delete"]:
         node.note("refused", "to remove an organization, remove it from the preset and deploy again (docs/day-two.md)")
@@ -169,10 +176,10 @@ def _check_statuses(reading: Reading) -> None:
             )
 
 
-def _collect_statuses(node: Node, nodes_by_status: dict[str, list[Node]]) -> None:
+def _collect_statuses(node: YamlValue, nodes_by_status: dict[str, list[YamlValue]]) -> None:
     if isinstance(node.data, dict):
         for key, value in node.data.items():
-            child = Node(node.source, (*node.path, key), value)
+            child = YamlValue(node.source, (*node.path, key), value)
             if (
                 key in ("org_status", "status", "peerstatus", "channel_status")
                 and isinstance(value, str)
@@ -182,13 +189,13 @@ def _collect_statuses(node: Node, nodes_by_status: dict[str, list[Node]]) -> Non
             _collect_statuses(child, nodes_by_status)
     elif isinstance(node.data, tuple):
         for i, value in enumerate(node.data):
-            _collect_statuses(Node(node.source, (*node.path, i), value), nodes_by_status)
+            _collect_statuses(YamlValue(node.source, (*node.path, i), value), nodes_by_status)
 
 
 # ---------------------------------------------------------------- the preset
 
 
-def _build_document(reading: Reading, part: Part) -> tuple[dict[str, Any], dict[YamlPath, Node]]:
+def _build_document(reading: Reading, part: ImportedPlatform) -> tuple[dict[str, Any], dict[YamlPath, YamlValue]]:
     """The preset as plain data, and the place in the file of each part."""
     clusters, homes = shared.read_clusters(reading, part)
     origins = dict(part.origins)
@@ -251,7 +258,7 @@ def _choose_name(reading: Reading) -> str:
     return name
 
 
-def _validate_document(reading: Reading, built: dict[str, Any], origins: dict[YamlPath, Node]) -> Network | None:
+def _validate_document(reading: Reading, built: dict[str, Any], origins: dict[YamlPath, YamlValue]) -> Network | None:
     """The Network, or notes on all violated rules with their lines in the file."""
     network, problems = validate_data(_with_contexts(built))
     has_contexts = all(cluster["context"] for cluster in built["clusters"])
@@ -284,7 +291,7 @@ def canonical(network: Network) -> Network:
 
 
 def _note_refusal(
-    reading: Reading, origins: dict[YamlPath, Node], problem: PresetProblem, built: dict[str, Any]
+    reading: Reading, origins: dict[YamlPath, YamlValue], problem: PresetProblem, built: dict[str, Any]
 ) -> None:
     near = problem.path
     while near and near not in origins:
@@ -296,11 +303,11 @@ def _note_refusal(
 # ---------------------------------------------------------------- names and numbers that differ in the plan
 
 
-def _note_renamed_nodes(reading: Reading, network: Network, part: Part) -> None:
+def _note_renamed_nodes(reading: Reading, network: Network, part: ImportedPlatform) -> None:
     """Note nodes that get another name or number in the plan than in the file."""
     ports = p2p_ports(network)
-    renamed: list[tuple[Node, str]] = []
-    moved: list[tuple[Node, str]] = []
+    renamed: list[tuple[YamlValue, str]] = []
+    moved: list[tuple[YamlValue, str]] = []
     for organization in network.organizations:
         counts: dict[str, int] = {}
         for release in releases(network, organization):
@@ -316,7 +323,7 @@ def _note_renamed_nodes(reading: Reading, network: Network, part: Part) -> None:
     _add_combined_note(reading, "ports", moved, "bevel-tui assigns gateway ports sequentially")
 
 
-def _add_combined_note(reading: Reading, path: str, changes: list[tuple[Node, str]], reason: str) -> None:
+def _add_combined_note(reading: Reading, path: str, changes: list[tuple[YamlValue, str]], reason: str) -> None:
     if changes:
         lines = tuple(node.line for node, _ in changes)
         reading.source.notes.append(Note("changed", path, f"{reason}: {', '.join(text for _, text in changes)}", lines))

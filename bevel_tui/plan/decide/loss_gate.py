@@ -48,7 +48,7 @@ class WayOut:
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class GateRule:
     """A rule. ``refuse`` stops the command before its first change. ``keep`` lets it go on without this change, and
     warns. ``share`` does so without a warning.
 
@@ -92,18 +92,18 @@ _GO_ON = WayOut(
 )
 
 
-def _make_loss_row(action: Action, applies: Callable[[Effect], object], effect: str, *ways: WayOut) -> Row:
+def _make_loss_row(action: Action, applies: Callable[[Effect], object], effect: str, *ways: WayOut) -> GateRule:
     """Return a row for missing keys. `ways` are those without a backup."""
     reason = f"{{organization}}: {{subject}} missing from namespace {{namespace}} in cluster {{cluster}}; {effect}"
     restore = WayOut(Cost.NOTHING, f"Restore the backup of {{organization}} ({_RESTORE}), then deploy.")
-    return Row(
+    return GateRule(
         action, applies, "refuse", reason, (restore, *ways), "Network {network} exists, but cluster {cluster} {lack}."
     )
 
 
 #: The order also ranks refusals: the first row that refuses anything gives the error its message.
-TABLE: tuple[Row, ...] = (
-    Row(
+TABLE: tuple[GateRule, ...] = (
+    GateRule(
         "use-genesis",
         lambda effect: True,
         "refuse",
@@ -116,7 +116,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "No node can start with the genesis of network {network}: {subject}.",
     ),
-    Row(
+    GateRule(
         "use-unfinished",
         lambda effect: Fact.OTHER_CONTENT in effect.facts,
         "refuse",
@@ -125,7 +125,7 @@ TABLE: tuple[Row, ...] = (
         "A restore into namespace {namespace} in cluster {cluster} was interrupted: its volumes are incomplete.",
         Code.STEP_FAILED,
     ),
-    Row(
+    GateRule(
         "use-unfinished",
         lambda effect: True,
         "refuse",
@@ -134,7 +134,7 @@ TABLE: tuple[Row, ...] = (
         "A backup stopped nodes in cluster {cluster} and was interrupted before it could restart them.",
         Code.STEP_FAILED,
     ),
-    Row(
+    GateRule(
         "rename-cluster",
         lambda effect: True,
         "refuse",
@@ -142,7 +142,7 @@ TABLE: tuple[Row, ...] = (
         (WayOut(Cost.NOTHING, "Name cluster {cluster} {former} again in the preset. Its `context` can change."),),
         "A cluster of a running network keeps its name.",
     ),
-    Row(
+    GateRule(
         "use-data",
         lambda effect: effect.owner,
         "refuse",
@@ -154,7 +154,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The deployment would take over the ledger of network {owner}.",
     ),
-    Row(
+    GateRule(
         "use-cluster",
         lambda effect: True,
         "refuse",
@@ -240,7 +240,7 @@ TABLE: tuple[Row, ...] = (
         "a deployment cannot recreate the same key",
         WayOut(Cost.DATA, f"{_NO_BACKUP} {{flags}} {{effect}}."),
     ),
-    Row(
+    GateRule(
         "begin-ledger",
         lambda effect: True,
         "refuse",
@@ -252,7 +252,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The deployment would begin a new ledger beside the old one.",
     ),
-    Row(
+    GateRule(
         "set-field",
         lambda effect: not effect.name,
         "refuse",
@@ -260,7 +260,7 @@ TABLE: tuple[Row, ...] = (
         (WayOut(Cost.NOTHING, f"{IMPOSSIBLE} The network keeps running unchanged."),),
         "This change is not possible in a running network.",
     ),
-    Row(
+    GateRule(
         "set-field",
         lambda effect: effect.name == GENESIS,
         "refuse",
@@ -273,7 +273,7 @@ TABLE: tuple[Row, ...] = (
             ),
         ),
     ),
-    Row(
+    GateRule(
         "use-data",
         lambda effect: Fact.CONTRADICTS_RECORDS in effect.facts,
         "refuse",
@@ -288,7 +288,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The keys of {organization} belong to another ledger.",
     ),
-    Row(
+    GateRule(
         "set-field",
         lambda effect: effect.name.startswith(CONTRACT),
         "refuse",
@@ -299,7 +299,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The ledger would not accept this change of a contract.",
     ),
-    Row(
+    GateRule(
         "set-field",
         lambda effect: effect.name.startswith(CHANNEL),
         "refuse",
@@ -310,7 +310,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The channel does not allow this change.",
     ),
-    Row(
+    GateRule(
         "set-field",
         lambda effect: effect.name.startswith(USER),
         "refuse",
@@ -318,30 +318,30 @@ TABLE: tuple[Row, ...] = (
         _CONSENT,
         "This change revokes certificates, which cannot be undone.",
     ),
-    Row("set-field", lambda effect: True, "refuse", "{subject}", _CONSENT),
-    Row(
+    GateRule("set-field", lambda effect: True, "refuse", "{subject}", _CONSENT),
+    GateRule(
         "delete-data",
         lambda effect: effect.owner,
         "keep",
         "The data in {subject} stays: it belongs to network {owner}.",
     ),
-    Row(
+    GateRule(
         "delete-data",
         lambda effect: effect.name,
         "refuse",
         "{subject} would be removed, along with its volumes, keys and ledger data",
         _CONSENT,
     ),
-    Row("remove-shared", lambda effect: effect.owner, "share", "network {owner} uses it"),
-    Row("remove-shared", lambda effect: effect.users, "keep", "bevel-tui keeps {subject}, because of {users}."),
-    Row(
+    GateRule("remove-shared", lambda effect: effect.owner, "share", "network {owner} uses it"),
+    GateRule("remove-shared", lambda effect: effect.users, "keep", "bevel-tui keeps {subject}, because of {users}."),
+    GateRule(
         "remove-shared",
         lambda effect: Fact.IN_LEDGER in effect.facts,
         "keep",
         "bevel-tui keeps {subject}, because the ledger of network {network} contains its address.",
         (WayOut(Cost.LEDGER, "`destroy --purge-data` removes it together with that ledger."),),
     ),
-    Row(
+    GateRule(
         "reinstall",
         lambda effect: effect.users,
         "refuse",
@@ -349,7 +349,7 @@ TABLE: tuple[Row, ...] = (
         (WayOut(Cost.NOTHING, "Save these objects and delete them. Then deploy, and apply them again."),),
         "The interrupted removal of {subject} must be completed first.",
     ),
-    Row(
+    GateRule(
         "replace-release",
         lambda effect: effect.name,
         "refuse",
@@ -360,7 +360,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The deployment would change releases that belong to other programs.",
     ),
-    Row(
+    GateRule(
         "replace-release",
         lambda effect: True,
         "refuse",
@@ -368,7 +368,7 @@ TABLE: tuple[Row, ...] = (
         (WayOut(Cost.NOTHING, "Change the preset as shown, and run the same command again."),),
         "The deployment would change releases that belong to other programs.",
     ),
-    Row(
+    GateRule(
         "roll-back",
         lambda effect: effect.users,
         "refuse",
@@ -376,7 +376,7 @@ TABLE: tuple[Row, ...] = (
         (WayOut(Cost.NOTHING, "Change the preset instead, and deploy it."),),
         "The rollback of {subject} cannot be undone.",
     ),
-    Row(
+    GateRule(
         "import-bundle",
         lambda effect: Fact.OTHER_CONTENT in effect.facts,
         "refuse",
@@ -391,7 +391,7 @@ TABLE: tuple[Row, ...] = (
         "The bundle has the genesis of another ledger.",
         Code.HANDOFF_REFUSED,
     ),
-    Row(
+    GateRule(
         "restore",
         lambda effect: Fact.OTHER_CONTENT in effect.facts,
         "refuse",
@@ -406,7 +406,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The cluster in context {context!r} has different keys or data for {organization}.",
     ),
-    Row(
+    GateRule(
         "restore",
         lambda effect: effect.owner,
         "refuse",
@@ -414,7 +414,7 @@ TABLE: tuple[Row, ...] = (
         (WayOut(Cost.NOTHING, "Use a backup of network {owner}, or name another cluster with --context."),),
         "The backup is of network {network}, but context {context!r} has network {owner} in its place.",
     ),
-    Row(
+    GateRule(
         "restore",
         lambda effect: Fact.CONTRADICTS_RECORDS in effect.facts,
         "refuse",
@@ -428,7 +428,7 @@ TABLE: tuple[Row, ...] = (
         ),
         "The backup from context {source!r} does not match what context {context!r} has recorded about {organization}.",
     ),
-    Row(
+    GateRule(
         "restore",
         lambda effect: effect.users,
         "refuse",
@@ -445,7 +445,7 @@ class Refusal:
     """A change that is not carried out, and the row that says so."""
 
     effect: Effect
-    row: Row
+    row: GateRule
 
     @property
     def reason(self) -> str:

@@ -14,7 +14,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.plan.running.running import apply_to_each
-from bevel_tui.platforms.common.adoption_records import Place
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import releases
@@ -162,7 +162,7 @@ def has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: It
 
     def find_genesis(cluster: str, namespace: str) -> frozenset[str]:
         maps = {get_name(each): each.get("data") or {} for each in running.list(cluster, "v1", "ConfigMap", namespace)}
-        return adoption.shared(Place(cluster=cluster, namespace=namespace, releases=(), config_maps=maps))
+        return adoption.shared(AdoptedNamespace(cluster=cluster, namespace=namespace, releases=(), config_maps=maps))
 
     own_genesis, readable = find_genesis(validator.cluster, str(validator.namespace)), []
     for place in {

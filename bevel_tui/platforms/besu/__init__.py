@@ -6,7 +6,7 @@ from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.besu.versions import choose_new_settings
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, share
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 from bevel_tui.platforms.ethereum.services import list_services
 from bevel_tui.records.network import Network
@@ -43,9 +43,9 @@ PLATFORM = Platform(
     only_in_volumes={"besu-node": {"tessera": "private payloads that no other participant has"}},
     volumes={
         "besu-node": (
-            Volume("storage.size", "ledger"),
-            Volume("tessera.storage.size", "fixed", "transaction-manager"),
-            Volume("tessera.storage.dbSize", "database", "transaction-manager"),
+            VolumeSize("storage.size", "ledger"),
+            VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
+            VolumeSize("tessera.storage.dbSize", "database", "transaction-manager"),
         ),
     },
     modules={

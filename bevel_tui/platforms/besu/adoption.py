@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.adoption_records import as_planned
-from bevel_tui.platforms.ethereum.adoption import Chain
+from bevel_tui.platforms.ethereum.adoption import EthereumPlatform
 
-_CHAIN = Chain("besu", first=1)
+_CHAIN = EthereumPlatform("besu", first=1)
 
 DECIDED = {"besu-node": ("image.besu.tag",)}
 COMMON = ()

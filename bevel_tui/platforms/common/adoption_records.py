@@ -43,7 +43,7 @@ class InstalledRelease:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Place:
+class AdoptedNamespace:
     """A namespace with releases of one ledger, in natural order of their names. `config_maps`: name -> data."""
 
     cluster: str
@@ -71,11 +71,11 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Member:
+class AdoptedMember:
     """An organization. `nodes` are its nodes as in a preset. `names` and `ports` are its `release_names` and
     `release_ports`. `more` are further keys."""
 
-    place: Place
+    place: AdoptedNamespace
     name: str
     nodes: Mapping[str, Any]
     names: Mapping[str, str] = field(default_factory=dict)
@@ -91,7 +91,7 @@ class Description:
     """
 
     platform: Mapping[str, Any]
-    members: Sequence[Member]
+    members: Sequence[AdoptedMember]
     unknown: Sequence[tuple[str, str]] = ()
     #: further keys of clusters in the preset, by context
     clusters: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
-from bevel_tui.platforms.common.pod_commands import Pods
-from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
+from bevel_tui.platforms.common.pod_commands import PodRunner
+from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion
 from bevel_tui.reachability.probe_pod.services import PodProbes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
@@ -66,7 +66,7 @@ class HealthChecks(Protocol):
     """Checks that only a pod in the cluster can run, because no gateway exposes the component (`Endpoint.health`).
     Pure."""
 
-    def questions(self, endpoints: Sequence[Endpoint]) -> list[Question]:
+    def questions(self, endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
         """The questions for a pod in the endpoints' own cluster."""
         ...
 
@@ -94,7 +94,7 @@ class HealthChecks(Protocol):
 class Checks:
     """The checks of one platform. Components without any get a connection test."""
 
-    probes: Mapping[str, Probe] = field(default_factory=dict)
+    probes: Mapping[str, ProtocolProbe] = field(default_factory=dict)
     """Probes by `Endpoint.probe`."""
     pod_probes: Callable[[Network], PodProbes] = lambda network: {}
     """Probes for components that no gateway exposes."""
@@ -104,7 +104,7 @@ class Checks:
     asked_again: Callable[[Network], frozenset[str]] = lambda network: frozenset()
     """Values of `Endpoint.probe` whose answers depend on other clusters. These checks run again after all nodes have
     started."""
-    preliminary_probes: Mapping[str, Probe] = field(default_factory=dict)
+    preliminary_probes: Mapping[str, ProtocolProbe] = field(default_factory=dict)
     """Quicker probes for the first of these two checks. They do not wait for nodes that are behind."""
     is_synchronized: Callable[[Sequence[CheckResult]], bool] = lambda results: False
     """Whether the first answers already show the same ledger at all nodes. A run without changes then asks only once."""
@@ -129,17 +129,17 @@ class Checks:
     """`Endpoint.probe` of the interfaces that accept transactions."""
     private_transaction: PrivateTransaction | None = None
     """Sends a transaction that only some organizations can read."""
-    pod_transaction: Callable[[Network, Pods], Coroutine[object, object, CheckResult]] | None = None
+    pod_transaction: Callable[[Network, PodRunner], Coroutine[object, object, CheckResult]] | None = None
     """Sends a transaction by a command in a pod of a cluster that has the keys, and looks for it in the other clusters:
     see `platforms.common.pod_commands`. Both kinds are sent where a platform has both."""
-    transaction_inside: Callable[[Network, Pods], Coroutine[object, object, CheckResult]] | None = None
+    transaction_inside: Callable[[Network, PodRunner], Coroutine[object, object, CheckResult]] | None = None
     """Replaces `transaction` if the gateways publish no interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
     """Why no transaction can be sent, where there is neither kind."""
     exposure_probes: Mapping[str, Ask] = field(default_factory=dict)
     """Requests for administration that only read, by `Endpoint.probe`. An answer gives a warning with the code
     ``exposure-admin-route``."""
-    after_closing: Callable[[Network, Pods], Coroutine[object, object, list[CheckResult]]] | None = None
+    after_closing: Callable[[Network, PodRunner], Coroutine[object, object, list[CheckResult]]] | None = None
     """Lists what strangers may have got while the organizations in these clusters were open. Only `bevel-tui close` runs it,
     because it logs in."""
     find_exposures: Callable[[Network, Organization, NamespaceObjects], Iterable[Problem]] | None = None

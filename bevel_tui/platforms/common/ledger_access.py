@@ -64,7 +64,7 @@ async def find_first_block(read_time: Callable[[int], Awaitable[float]], newest:
 
 
 @dataclass(frozen=True, slots=True)
-class LedgerNode:
+class NodeAccess:
     """A node of the network, and how it is reached from this machine."""
 
     endpoint: Endpoint
@@ -81,7 +81,7 @@ class LedgerAccess(Protocol):
         """Those of ours that can be read, by name."""
         ...
 
-    async def nodes(self, probe: str) -> Sequence[LedgerNode]:
+    async def nodes(self, probe: str) -> Sequence[NodeAccess]:
         """The nodes whose `Endpoint.probe` is `probe`, in the order of the preset."""
         ...
 

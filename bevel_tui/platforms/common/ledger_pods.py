@@ -10,7 +10,7 @@ import re
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
 from contextlib import aclosing
 
-from bevel_tui.platforms.common.ledger_access import WATCH, LedgerAccess, LedgerNode
+from bevel_tui.platforms.common.ledger_access import WATCH, LedgerAccess, NodeAccess
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
@@ -42,11 +42,11 @@ def describe_query(query: LedgerQuery, entry: str) -> dict[str, str]:
 
 async def follow_clusters(
     access: LedgerAccess,
-    nodes: Iterable[LedgerNode],
-    follow_cluster: Callable[[Sequence[LedgerNode]], AsyncGenerator[NodeHeight | LedgerBlock]],
+    nodes: Iterable[NodeAccess],
+    follow_cluster: Callable[[Sequence[NodeAccess]], AsyncGenerator[NodeHeight | LedgerBlock]],
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """Yield what `follow_cluster` reads from the nodes of each readable cluster, and each block once."""
-    nodes_by_cluster: dict[str, list[LedgerNode]] = {}
+    nodes_by_cluster: dict[str, list[NodeAccess]] = {}
     for node in nodes:
         if node.endpoint.cluster in access.clusters:
             nodes_by_cluster.setdefault(node.endpoint.cluster, []).append(node)
@@ -60,7 +60,7 @@ async def follow_clusters(
             yield entry
 
 
-def make_height(node: LedgerNode, height: str) -> NodeHeight:
+def make_height(node: NodeAccess, height: str) -> NodeHeight:
     """The height of a node from the text of ``height``, which can also be an error of the pod's shell."""
     endpoint = node.endpoint
     is_number = re.fullmatch(r"(0x)?[0-9a-fA-F]+", height) is not None
@@ -77,7 +77,7 @@ def make_height(node: LedgerNode, height: str) -> NodeHeight:
 
 
 def build_command(
-    network: Network, nodes: Sequence[LedgerNode], role: str, script: str, environment: Mapping[str, str]
+    network: Network, nodes: Sequence[NodeAccess], role: str, script: str, environment: Mapping[str, str]
 ) -> PodCommand:
     """A pod beside the first of these nodes, which are in one cluster. `script` may use `FUNCTIONS`."""
     service = nodes[0].endpoint.health or nodes[0].endpoint.service

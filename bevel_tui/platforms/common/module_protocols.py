@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
-    from bevel_tui.platforms.common.adoption_records import Description, Place
+    from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.contract_access import ContractAccess
     from bevel_tui.platforms.common.image_build import ImageBuild
@@ -285,12 +285,12 @@ class Adoption(Protocol):
         """The endpoints of a release with Bevel's own chart, without the patches of bevel-tui."""
         ...
 
-    def shared(self, place: Place) -> frozenset[str]:
+    def shared(self, place: AdoptedNamespace) -> frozenset[str]:
         """Texts that are equal in all places of one network and differ between networks, such as a genesis or a CA
         certificate."""
         ...
 
-    def describe(self, places: Sequence[Place]) -> Description:
+    def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
         """The preset's settings for the ledger and its organizations. `places` have a shared text, or there is only
         one place.
 
@@ -299,7 +299,7 @@ class Adoption(Protocol):
         ...
 
 
-class Charts(Protocol):
+class ReleasePlanner(Protocol):
     """The common part of all modules that plan releases. Pure."""
 
     #: the behaviour of every chart that the module installs, by chart name
@@ -310,7 +310,7 @@ class Charts(Protocol):
         ...
 
 
-class Planner(Charts, Protocol):
+class Planner(ReleasePlanner, Protocol):
     """Module `planner`: plans a new network. Pure: equal networks have equal steps."""
 
     def steps(self, network: Network, ports: Mapping[Any, int] | None = None) -> tuple[Step, ...]:

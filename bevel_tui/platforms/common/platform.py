@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.records.fields import Model
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, PlatformSettings
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
         Certificates,
         ChangeRules,
         Changes,
-        Charts,
         Connection,
         Contracts,
         EarlyRule,
@@ -37,6 +36,7 @@ if TYPE_CHECKING:
         Members,
         Part,
         Planner,
+        ReleasePlanner,
         Rules,
         Sources,
     )
@@ -119,7 +119,7 @@ class Platform(PlatformNaming):
     names."""
     vault_ca: bool = False
     """Whether the charts can give pods the CA certificate of the Vault server."""
-    volumes: Mapping[str, Sequence[Volume]] = field(default_factory=dict)
+    volumes: Mapping[str, Sequence[VolumeSize]] = field(default_factory=dict)
     """Chart -> its values with the sizes of volumes that a preset can set."""
     storage_alias: str = "storage"
     """The alias of Bevel's StorageClass chart in its charts."""
@@ -168,7 +168,7 @@ class Platform(PlatformNaming):
     first_chart_versions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     """Chart -> its first version with the values that a preset describes. Earlier charts have the same name."""
     change_charts: Sequence[str] = field(default=())
-    """Dotted names of modules (`Charts`) with charts for changes of a running network."""
+    """Dotted names of modules (`ReleasePlanner`) with charts for changes of a running network."""
 
     def _load_optional(self, part: Part) -> ModuleType | None:
         name = self.modules.get(part)
@@ -261,6 +261,6 @@ class Platform(PlatformNaming):
         module = cast("EarlyStarts | None", self._load_optional("early_starts"))
         return None if module is None else module.find_rule(step)
 
-    def charts(self) -> tuple[Charts, ...]:
+    def charts(self) -> tuple[ReleasePlanner, ...]:
         """All modules that plan releases of this platform."""
-        return (self.planner(), *(cast("Charts", import_once(name)) for name in self.change_charts))
+        return (self.planner(), *(cast("ReleasePlanner", import_once(name)) for name in self.change_charts))

@@ -23,13 +23,13 @@ from typing import TYPE_CHECKING, Protocol
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.restricted_job import Volume
+from bevel_tui.records.restricted_job import JobVolume
 
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network
 
 #: a volume of the pod
-Mount = Volume
+Mount = JobVolume
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +49,7 @@ class PodCommand:
     script: str
     arguments: Sequence[str] = ()
     environment: Mapping[str, str] = field(default_factory=dict)
-    mounts: Sequence[Volume] = ()
+    mounts: Sequence[JobVolume] = ()
     memory: str = "128Mi"
     seconds: int = 60
     """Within which the script has ended, counted from the start of its container."""
@@ -68,7 +68,7 @@ class PodAnswer:
         return self.problem.cause if self.problem else ""
 
 
-class Pods(Protocol):
+class PodRunner(Protocol):
     """The clusters in which a platform may run commands."""
 
     @property

@@ -20,7 +20,7 @@ CLUSTER_CLASS = "cluster-storage-class"
 
 
 @dataclass(frozen=True, slots=True)
-class Volume:
+class VolumeSize:
     """A chart's value with the size of a volume.
 
     A ``ledger`` has the size in the preset's `volume`, and a ``database`` that in `database_volume`. Only the `volume` of

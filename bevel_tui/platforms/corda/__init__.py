@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.corda.notaries import list_services
 from bevel_tui.platforms.corda.settings import Corda, CordaRoles
 
@@ -31,8 +31,8 @@ PLATFORM = Platform(
     },
     first_chart_versions={"corda-node": (1, 0, 2)},
     volumes={
-        "corda-node": (Volume("storage.size", "fixed"), Volume("storage.dbSize", "database")),
-        "corda-network-service": (Volume("storage.size", "fixed"),),
+        "corda-node": (VolumeSize("storage.size", "fixed"), VolumeSize("storage.dbSize", "database")),
+        "corda-network-service": (VolumeSize("storage.size", "fixed"),),
     },
     modules={
         "names": "bevel_tui.platforms.corda.names",

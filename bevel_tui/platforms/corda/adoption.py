@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from bevel_tui.platforms.common.adoption_records import (
+    AdoptedMember,
+    AdoptedNamespace,
     Description,
     InstalledRelease,
-    Member,
-    Place,
     as_planned,
     given_names,
     natural_key,
@@ -45,7 +45,7 @@ class CordaCharts:
     planned: Mapping[str, str]
     port: int | None = None
 
-    def shared(self, place: Place) -> frozenset[str]:
+    def shared(self, place: AdoptedNamespace) -> frozenset[str]:
         """The doorman's host, with which all nodes of a network register."""
         hosts = {urlsplit(node.text("nodeConf.doormanURL")).hostname or "" for node in place.of(self.node)}
         for release in place.of(self.services):
@@ -55,7 +55,7 @@ class CordaCharts:
                 hosts.add(f"{self.doorman.format(release.name)}.{place.namespace}")
         return frozenset(f"{place.cluster}/{host}" if _INSIDE.fullmatch(host) else host for host in hosts - {""})
 
-    def describe(self, places: Sequence[Place]) -> Description:
+    def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
         """See `Adoption.describe`."""
         founder = next((place for place in places if place.of(self.services)), None)
         if founder is None:
@@ -78,7 +78,7 @@ class CordaCharts:
             unknown=[("platform.version", several)] if len(tags) > 1 else [],
         )
 
-    def _member(self, place: Place) -> Member:
+    def _member(self, place: AdoptedNamespace) -> AdoptedMember:
         name = place.organization
         nodes = [node for node in place.of(self.node) if not _is_notary(node)]
         notaries = [node for node in place.of(self.node) if _is_notary(node)]
@@ -86,7 +86,7 @@ class CordaCharts:
         names: dict[str, str] = {}
         for chart, planned in self.planned.items():
             names |= given_names([planned.format(name)], [release.name for release in place.of(chart)][:1])
-        return Member(
+        return AdoptedMember(
             place=place,
             name=name,
             nodes={"notaries": len(notaries), "nodes": len(nodes)},

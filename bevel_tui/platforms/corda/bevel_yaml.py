@@ -8,10 +8,10 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
-    Node,
-    Part,
+    ImportedPlatform,
     Reading,
     Writing,
+    YamlValue,
     default_subject,
     format_lookup,
 )
@@ -25,10 +25,10 @@ from bevel_tui.platforms.corda.settings import Corda
 FOUNDERS = ("network-service", "cenm")
 
 
-def read(reading: Reading) -> Part:
+def read(reading: Reading) -> ImportedPlatform:
     """Read the settings of a Corda network."""
     kind = reading.network.text("type")
-    part = Part({"type": kind}, "corda", {}, founds=lambda node: node.text("type") in FOUNDERS)
+    part = ImportedPlatform({"type": kind}, "corda", {}, founds=lambda node: node.text("type") in FOUNDERS)
     version = reading.network.text("version")
     if kind == "corda" and version:
         part.platform["version"] = version
@@ -39,7 +39,7 @@ def read(reading: Reading) -> Part:
             "Bevel's playbooks ignore this field and install the images specified in Bevel's charts; the preset uses the same images "
             "(platform.version, platform.cenm_version)",
         )
-    validating: list[tuple[bool, Node]] = []
+    validating: list[tuple[bool, YamlValue]] = []
     for organization in reading.organizations:
         _read_organization(reading, part, organization, validating)
     if validating:
@@ -60,7 +60,9 @@ def read(reading: Reading) -> Part:
     return part
 
 
-def _read_organization(reading: Reading, part: Part, organization: Node, validating: list[tuple[bool, Node]]) -> None:
+def _read_organization(
+    reading: Reading, part: ImportedPlatform, organization: YamlValue, validating: list[tuple[bool, YamlValue]]
+) -> None:
     name = organization.text("name")
     services = organization.get("services")
     notaries = services.items("notaries")
@@ -89,7 +91,9 @@ def _read_organization(reading: Reading, part: Part, organization: Node, validat
         services.get(*path)
 
 
-def _legal_name(reading: Reading, name: str, organization: Node, notaries: list[Node], nodes: list[Node]) -> str | None:
+def _legal_name(
+    reading: Reading, name: str, organization: YamlValue, notaries: list[YamlValue], nodes: list[YamlValue]
+) -> str | None:
     """The organization's subject in the preset, from which the plan makes legal names: that of its first node.
 
     If the organization has only notaries, it is the notary's name without the unit, which the plan adds again.
@@ -104,11 +108,13 @@ def _legal_name(reading: Reading, name: str, organization: Node, notaries: list[
     if notaries:
         subject = reading.subject(notaries[0].get("subject"), name)
         units = [part for part in (subject or "").split(",") if part and not part.upper().startswith("OU=")]
-        return reading.subject(Node(notaries[0].source, notaries[0].path, ",".join(units)), name) if units else None
+        return (
+            reading.subject(YamlValue(notaries[0].source, notaries[0].path, ",".join(units)), name) if units else None
+        )
     return reading.subject(organization.get("subject"), name)
 
 
-def _note_notary_names(subject: str, notaries: list[Node]) -> None:
+def _note_notary_names(subject: str, notaries: list[YamlValue]) -> None:
     """Note the names of notaries that the plan changes, because CorDapps find a notary by its name."""
     for i, notary in enumerate(notaries):
         for key, unit in (("subject", "Notary"), ("serviceName", "Notary Service")):
@@ -119,7 +125,7 @@ def _note_notary_names(subject: str, notaries: list[Node]) -> None:
                 notary.get(key).note("changed", text)
 
 
-def _read_cordapps(reading: Reading, part: Part, organization: Node) -> dict[str, Any] | None:
+def _read_cordapps(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> dict[str, Any] | None:
     """The CorDapps of an organization. The charts require a login even if the server does not."""
     node = organization.get("cordapps")
     urls = [item.get("jar").get("url") for item in node.items("jars")]
@@ -271,7 +277,7 @@ def _write_ports(writing: Writing, index: int, release: NamedRelease) -> dict[st
     }
 
 
-def _list_url_nodes(reading: Reading) -> list[Node]:
+def _list_url_nodes(reading: Reading) -> list[YamlValue]:
     return [item.get("uri") for item in reading.network.items("network_services")]
 
 

@@ -9,7 +9,7 @@ from bevel_tui.platforms.corda.exposure import find_exposures
 from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name
 from bevel_tui.platforms.corda.probes import check_listed_nodes, doorman, network_map, probe_administration
 from bevel_tui.platforms.names_and_ports import releases
-from bevel_tui.reachability.ledger_questions import NodeQuestions, Probe
+from bevel_tui.reachability.ledger_questions import NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -76,7 +76,7 @@ CHECKS = Checks(
     asked_again=lambda network: frozenset({"network-map"} if _has_several_clusters(network) else ()),
     common=_describe_ledger,
     no_transaction="only CorDapps create transactions in a Corda network, and bevel-tui does not start their flows",
-    probes={"network-map": Probe(_probe_network_map), "doorman": Probe(_probe_doorman)},
+    probes={"network-map": ProtocolProbe(_probe_network_map), "doorman": ProtocolProbe(_probe_doorman)},
     exposure_probes={"network-map": _probe_administration, "doorman": _probe_administration},
     find_exposures=find_exposures,
     pod_probes=lambda network: {

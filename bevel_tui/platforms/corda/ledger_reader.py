@@ -6,7 +6,7 @@ import time
 from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode, PodUnavailable
+from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name
 from bevel_tui.platforms.corda.network_map_documents import (
     find_documents,
@@ -89,7 +89,7 @@ async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeH
     return heights
 
 
-async def _read_documents(node: LedgerNode, hashes: list[str], kind: str) -> Mapping[str, bytes]:
+async def _read_documents(node: NodeAccess, hashes: list[str], kind: str) -> Mapping[str, bytes]:
     """The documents of a kind by their hash."""
 
     async def read_one(each: str) -> AsyncGenerator[tuple[str, bytes]]:
@@ -99,7 +99,7 @@ async def _read_documents(node: LedgerNode, hashes: list[str], kind: str) -> Map
         return {each: document async for each, document in documents if document}
 
 
-async def _read_document(node: LedgerNode, path: str) -> bytes:
+async def _read_document(node: NodeAccess, path: str) -> bytes:
     """A document of the map. Empty if it does not have it. Raises ProbeError."""
     if node.target is None:
         return b""

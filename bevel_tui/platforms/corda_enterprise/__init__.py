@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.notaries import list_services
 from bevel_tui.platforms.corda.settings import CordaRoles
@@ -32,7 +32,7 @@ PLATFORM = Platform(
         "enterprise-node": {"": "states and transactions"},
     },
     volumes={
-        "enterprise-node": (Volume("storage.size", "fixed"), Volume("storage.dbSize", "database")),
+        "enterprise-node": (VolumeSize("storage.size", "fixed"), VolumeSize("storage.dbSize", "database")),
     },
     modules={
         "names": "bevel_tui.platforms.corda.names",

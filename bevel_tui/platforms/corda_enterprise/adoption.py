@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common.adoption_records import Description, Place, as_planned
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description, as_planned
 from bevel_tui.platforms.corda.adoption import CordaCharts
 from bevel_tui.platforms.corda.names import HTTPS_PORT
 
@@ -25,7 +25,7 @@ _CHARTS = CordaCharts(
 shared = _CHARTS.shared
 
 
-def describe(places: Sequence[Place]) -> Description:
+def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
     description = _CHARTS.describe(places)
     services = next(release for place in places for release in place.of("cenm"))

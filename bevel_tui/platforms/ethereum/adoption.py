@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.platforms.common.adoption_records import (
+    AdoptedMember,
+    AdoptedNamespace,
     Description,
     InstalledRelease,
-    Member,
-    Place,
     given_names,
     natural_key,
 )
@@ -25,7 +25,7 @@ _CONSENSUS = {"qbft": "qbft", "ibft2": "ibft2", "istanbul": "ibft", "ibft": "ibf
 
 
 @dataclass(frozen=True, slots=True)
-class Chain:
+class EthereumPlatform:
     """One of the two platforms. `name` is the prefix of its charts and the platform's type in a preset; `first` is
     the number of its first node."""
 
@@ -37,14 +37,14 @@ class Chain:
         """The ConfigMap with the genesis, which the namespace of every organization contains."""
         return f"{self.name}-genesis"
 
-    def shared(self, place: Place) -> frozenset[str]:
+    def shared(self, place: AdoptedNamespace) -> frozenset[str]:
         """The digest of the genesis, independent of white space."""
         genesis = _parse_object(place.data(self.genesis_map, "genesis.json"))
         if not genesis:
             return frozenset()
         return frozenset({hashlib.sha256(json.dumps(genesis, sort_keys=True).encode()).hexdigest()})
 
-    def describe(self, places: Sequence[Place]) -> Description:
+    def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
         """See `Adoption.describe`."""
         founder = self.founder(places)
         genesis = _parse_object(founder.data(self.genesis_map, "genesis.json"))
@@ -82,7 +82,7 @@ class Chain:
             return {"bootnodes": True}
         return {}
 
-    def founder(self, places: Sequence[Place]) -> Place:
+    def founder(self, places: Sequence[AdoptedNamespace]) -> AdoptedNamespace:
         """The place where the genesis was created and not copied. Raises ValueError."""
         founder_places = [
             p for p in places if any(not r.on("settings.secondaryGenesis") for r in p.of(f"{self.name}-genesis"))
@@ -94,7 +94,7 @@ class Chain:
             )
         return founder_places[0]
 
-    def member(self, place: Place, founder: Place, genesis: Mapping[str, Any]) -> Member:
+    def member(self, place: AdoptedNamespace, founder: AdoptedNamespace, genesis: Mapping[str, Any]) -> AdoptedMember:
         """Describe an organization. The genesis determines its validators, and all other nodes are members."""
         validators: list[InstalledRelease] = []
         members: list[InstalledRelease] = []
@@ -104,7 +104,7 @@ class Chain:
         validator_names = [f"validator-{i + self.first}" for i in range(len(validators))]
         member_names = [f"member-{name}-{i + self.first}" for i in range(len(members))]
         release = next((release.name for release in place.of(f"{self.name}-genesis")), "genesis")
-        return Member(
+        return AdoptedMember(
             place=place,
             name=name,
             nodes={"validators": len(validators), "members": len(members)},
@@ -120,7 +120,7 @@ class Chain:
             },
         )
 
-    def validates(self, place: Place, node: InstalledRelease, genesis: Mapping[str, Any]) -> bool:
+    def validates(self, place: AdoptedNamespace, node: InstalledRelease, genesis: Mapping[str, Any]) -> bool:
         """Whether a node is a validator in the genesis.
 
         Besu's hook writes the node's address into a ConfigMap, and the genesis lists the validators' addresses in
@@ -142,7 +142,7 @@ class Chain:
         return []
 
     def missing_validators(
-        self, genesis: Mapping[str, Any], consensus: str, founder: Member
+        self, genesis: Mapping[str, Any], consensus: str, founder: AdoptedMember
     ) -> Iterator[tuple[str, str]]:
         """Report that fewer validators are installed than the genesis names, as after an interrupted deployment."""
         first, installed = validators_in(genesis), int(founder.nodes["validators"])
@@ -182,7 +182,7 @@ def _rlp_list(data: bytes) -> tuple[int, int]:
     return start, int.from_bytes(data[1:start], "big")
 
 
-def places_first(founder: Place, places: Sequence[Place]) -> list[Place]:
+def places_first(founder: AdoptedNamespace, places: Sequence[AdoptedNamespace]) -> list[AdoptedNamespace]:
     """The founder's place, then the others."""
     return [founder, *(place for place in places if place is not founder)]
 

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml, Node, Part, Reading, Writing, format_lookup
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
+    BevelYaml,
+    ImportedPlatform,
+    Reading,
+    Writing,
+    YamlValue,
+    format_lookup,
+)
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
 from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle
 from bevel_tui.platforms.common.versions.version_facts import read_limits
@@ -24,11 +31,11 @@ CHAIN_ID = 2018
 VALIDATORS = 4
 
 
-def read(reading: Reading) -> Part:
+def read(reading: Reading) -> ImportedPlatform:
     """Read the settings of a Besu or GoQuorum network."""
     kind = reading.network.text("type")
     config = reading.network.get("config")
-    part = Part({"type": kind}, kind, {}, founds=lambda node: bool(node.get("services", "validators").data))
+    part = ImportedPlatform({"type": kind}, kind, {}, founds=lambda node: bool(node.get("services", "validators").data))
     part.origins["platform", "consensus"] = config.get("consensus")
     raft = _read_consensus(reading, part, kind, config)
     manager = config.text("transaction_manager", "none")
@@ -67,7 +74,7 @@ _JOINS = (
 )
 
 
-def _read_version(reading: Reading, part: Part) -> None:
+def _read_version(reading: Reading, part: ImportedPlatform) -> None:
     """Read the version. Bevel's schema knows old versions only, with which the present charts start no node; the preset
     then has the version for which they are made."""
     platform = part.platform
@@ -87,7 +94,7 @@ def _read_version(reading: Reading, part: Part) -> None:
         node.note("refused", f"nodes do not start with {version}: {obstacle}")
 
 
-def _chain_id(node: Node) -> int:
+def _chain_id(node: YamlValue) -> int:
     """The chain id, as Bevel's playbooks read it: ``chain_id | default(2018) | int``. [create/job_component,
     primary_genesis.tpl]"""
     if not node or node.data == "":
@@ -98,7 +105,7 @@ def _chain_id(node: Node) -> int:
     return chain_id or CHAIN_ID
 
 
-def _read_consensus(reading: Reading, part: Part, kind: str, config: Node) -> bool:
+def _read_consensus(reading: Reading, part: ImportedPlatform, kind: str, config: YamlValue) -> bool:
     consensus = config.text("consensus")
     if consensus in CONSENSUS[kind]:
         part.platform["consensus"] = CONSENSUS[kind][consensus]
@@ -116,11 +123,11 @@ def _read_consensus(reading: Reading, part: Part, kind: str, config: Node) -> bo
     return False
 
 
-def _read_organization(reading: Reading, part: Part, organization: Node) -> None:
+def _read_organization(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     validators = services.items("validators")
-    members: list[Node] = []
+    members: list[YamlValue] = []
     for peer in services.items("peers"):
         (validators if peer.text("type") in ("validator", "non-validator") else members).append(peer)
     part.roles[name] = {"validators": len(validators), "members": len(members)}
@@ -138,7 +145,7 @@ def _read_organization(reading: Reading, part: Part, organization: Node) -> None
             peer.get("subject").note("changed", "nodes use the subject of the organization's first peer")
 
 
-def _without_raft(reading: Reading, part: Part, config: Node) -> None:
+def _without_raft(reading: Reading, part: ImportedPlatform, config: YamlValue) -> None:
     """Add validators to the first organization if a raft network is imported, because raft has none and every other
     consensus needs them."""
     if any(roles["validators"] for roles in part.roles.values()) or not reading.organizations:
@@ -272,7 +279,7 @@ def write_organization(writing: Writing, index: int) -> dict[str, Any]:
     return {"type": "validator" if validators else "member", "services": services}
 
 
-def _list_url_nodes(reading: Reading) -> list[Node]:
+def _list_url_nodes(reading: Reading) -> list[YamlValue]:
     return [node for key in ("tm_nodes", "besu_nodes") for node in reading.network.get("config").items(key)]
 
 

@@ -32,7 +32,7 @@ def recent_numbers(newest: int) -> list[int]:
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class NodeBlocks:
     """A node's answer. `blocks` are the hashes of its recent blocks by number."""
 
     result: CheckResult
@@ -46,7 +46,7 @@ class Node:
         return max(self.blocks)
 
 
-def find_reporting_nodes(results: Iterable[CheckResult]) -> list[Node]:
+def find_reporting_nodes(results: Iterable[CheckResult]) -> list[NodeBlocks]:
     """The nodes that report their blocks, in descending order of their newest block."""
     reporting_nodes = []
     for result in results:
@@ -54,7 +54,7 @@ def find_reporting_nodes(results: Iterable[CheckResult]) -> list[Node]:
             pairs = (entry.partition(":") for entry in result.facts[RECENT].split())
             blocks = {int(number): block for number, _, block in pairs}
             times = (float(result.facts.get(name, 0.0)) for name in (AGE, INTERVAL))
-            reporting_nodes.append(Node(result, blocks, *times))
+            reporting_nodes.append(NodeBlocks(result, blocks, *times))
     return sorted(reporting_nodes, key=lambda node: (-node.newest, node.result.cluster, node.result.target))
 
 
@@ -82,7 +82,7 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     return [CheckResult(id=BLOCKS, cluster=cluster, target=f"the nodes of {cluster}", status="ok", summary=summary, evidence=evidence)]  # fmt: skip
 
 
-def _find_problem(node: Node, chain_nodes: Sequence[Node]) -> CheckResult | None:
+def _find_problem(node: NodeBlocks, chain_nodes: Sequence[NodeBlocks]) -> CheckResult | None:
     forked = _find_fork(node, chain_nodes)
     if forked is not None:
         number, usual_hash = forked
@@ -110,7 +110,7 @@ def _find_problem(node: Node, chain_nodes: Sequence[Node]) -> CheckResult | None
     )
 
 
-def _find_fork(node: Node, chain_nodes: Sequence[Node]) -> tuple[int, str] | None:
+def _find_fork(node: NodeBlocks, chain_nodes: Sequence[NodeBlocks]) -> tuple[int, str] | None:
     """The newest block in which a node differs from the majority, with the majority's hash. None if there is none."""
     for number, own_hash in sorted(node.blocks.items(), reverse=True):
         hash_counts = Counter(other_node.blocks[number] for other_node in chain_nodes if number in other_node.blocks)
@@ -120,14 +120,14 @@ def _find_fork(node: Node, chain_nodes: Sequence[Node]) -> tuple[int, str] | Non
     return None
 
 
-def _is_ahead(other: Node, node: Node) -> bool:
+def _is_ahead(other: NodeBlocks, node: NodeBlocks) -> bool:
     """Whether another node has blocks that this one should also have. Unlike block numbers, ages do not depend on the
     time of the request."""
     late = node.age - other.age
     return other.newest >= node.newest + LAG_BLOCKS and late > LAG_SECONDS + 2 * other.interval
 
 
-def _make_result(node: Node, code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckResult:
+def _make_result(node: NodeBlocks, code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckResult:
     return CheckResult(
         id=BLOCKS,
         cluster=node.result.cluster,

@@ -26,7 +26,7 @@ from bevel_tui.platforms.ethereum.tessera_probe import tessera
 from bevel_tui.platforms.ethereum.transaction import prove
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
-from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, Probe
+from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, PodProbes, unhealthy_component
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
@@ -192,7 +192,11 @@ CHECKS = Checks(
     start=START,
     majority=_find_quorum,
     round_timers=_describe_round_timers,
-    probes={RPC: Probe(_probe_rpc), "ws": Probe(_probe_websocket), "tessera": Probe(_probe_tessera)},
+    probes={
+        RPC: ProtocolProbe(_probe_rpc),
+        "ws": ProtocolProbe(_probe_websocket),
+        "tessera": ProtocolProbe(_probe_tessera),
+    },
     pod_probes=lambda network: pod_probes(len(_list_node_clusters(network)) - 1),
     nodes=_choose_questions,
     asked_again=lambda network: frozenset({RPC} if _has_several_clusters(network) else ()),

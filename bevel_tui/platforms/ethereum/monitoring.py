@@ -30,7 +30,7 @@ SHORTEST_PAUSE = 300
 
 
 @dataclass(frozen=True, slots=True)
-class Program:
+class ProgramMetrics:
     """A program's metrics. `waiting` are transactions that no block contains yet, under the name of each kind of pool.
     `transactions` are those of the last block."""
 
@@ -49,7 +49,7 @@ def _tessera(chart: str) -> MetricsPort:
     return MetricsPort(chart, THIRD_PARTY_PORT, workload="tessera", role="transaction-manager")
 
 
-BESU = Program(
+BESU = ProgramMetrics(
     "Besu",
     "besu-monitoring",
     (_tessera("besu-node"), MetricsPort("besu-node", 9545)),
@@ -59,7 +59,7 @@ BESU = Program(
     waiting=("besu_transaction_pool_number_of_transactions", "besu_transaction_pool_transactions"),
     transactions="besu_blockchain_chain_head_transaction_count",
 )
-QUORUM = Program(
+QUORUM = ProgramMetrics(
     "GoQuorum",
     "quorum-monitoring",
     # the chart starts geth with its metrics at the port of pprof, where they have this path [internal/debug/flags.go]
@@ -110,7 +110,7 @@ def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return monitoring_chart.build_manifests(step, rules, build_dashboard(program, step.values))
 
 
-def build_rules(program: Program, values: Mapping[str, Any]) -> list[MutableObject]:
+def build_rules(program: ProgramMetrics, values: Mapping[str, Any]) -> list[MutableObject]:
     """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
     ledger, nodes = values["ledger"], select_network(values)
     height, pause = f"{program.height}{nodes}", ledger["pause"]
@@ -141,7 +141,7 @@ def build_rules(program: Program, values: Mapping[str, Any]) -> list[MutableObje
     return rules
 
 
-def build_dashboard(program: Program, values: Mapping[str, Any]) -> MutableObject:
+def build_dashboard(program: ProgramMetrics, values: Mapping[str, Any]) -> MutableObject:
     """The dashboard of the network."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.versions.supported_node_versions import Obstacle, find_obstacle, has_own_charts
+from bevel_tui.platforms.common.versions.supported_node_versions import VersionLimit, find_obstacle, has_own_charts
 from bevel_tui.platforms.common.versions.version_facts import read_current, read_limits
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
@@ -11,7 +11,7 @@ from bevel_tui.records.network import Network
 NEWEST_TAGS = ("latest", "develop")
 
 
-def find_obstacle_of(network: Network) -> Obstacle | None:
+def find_obstacle_of(network: Network) -> VersionLimit | None:
     """The reason why Bevel's charts do not start the nodes of a Besu or GoQuorum network with its version, or None."""
     platform, tag = read_settings(network), network.platform.read_version()
     return find_obstacle(
@@ -22,6 +22,6 @@ def find_obstacle_of(network: Network) -> Obstacle | None:
     )
 
 
-def find_refusal(network: Network) -> Obstacle | None:
+def find_refusal(network: Network) -> VersionLimit | None:
     """Like `find_obstacle_of`. None if the network has charts of its own, which may start the version."""
     return None if has_own_charts(network) else find_obstacle_of(network)

@@ -14,7 +14,7 @@ from bevel_tui.platforms.ethereum.probes import NODE, PEERS, PEERS_REQUEST, is_m
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER
 from bevel_tui.platforms.ethereum.tessera_peers_check import judge
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import Endpoint
@@ -38,9 +38,11 @@ def _read_peers(look: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tupl
             yield endpoint, match["own"], [peer for peer in match["peers"].split(",") if peer]
 
 
-def questions(endpoints: Sequence[Endpoint]) -> list[Question]:
+def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     """The requests of a pod in the endpoints' own cluster."""
-    peer_questions = [Question(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)]
+    peer_questions = [
+        HostQuestion(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)
+    ]
     return [*peer_questions, *tessera_peers_check.questions(endpoints)]
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, Pods, nothing_sent
+from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner, nothing_sent
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
@@ -23,7 +23,7 @@ from bevel_tui.records.shell import read_script
 ROLE = "ethereum-transaction"
 
 
-def _list_nodes(network: Network, pods: Pods) -> list[tuple[str, str, str]]:
+def _list_nodes(network: Network, pods: PodRunner) -> list[tuple[str, str, str]]:
     """Cluster, namespace and address of this operator's nodes."""
     nodes = []
     for organization in network.organizations:
@@ -35,7 +35,7 @@ def _list_nodes(network: Network, pods: Pods) -> list[tuple[str, str, str]]:
     return nodes
 
 
-async def prove(network: Network, pods: Pods, patience: float) -> CheckResult:
+async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResult:
     """Send a transaction to the first node, and wait up to `patience` seconds for it at the last node of each cluster."""
     from eth_hash.auto import keccak
 

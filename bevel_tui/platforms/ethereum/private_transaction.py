@@ -32,7 +32,7 @@ GAS = 100_000
 
 
 @dataclass(frozen=True, slots=True)
-class Member:
+class PrivacyMember:
     """A node with a transaction manager, and the public key (base64) to which others send private transactions."""
 
     organization: str
@@ -41,7 +41,7 @@ class Member:
 
 
 @dataclass(frozen=True, slots=True)
-class SentTransaction:
+class PrivateTransaction:
     """A private transaction: its hash on the chain, and the id of its payload at the transaction managers."""
 
     transaction: str
@@ -52,18 +52,18 @@ class Methods(ABC):
     """The JSON-RPC methods of a platform for private transactions."""
 
     @abstractmethod
-    async def send(self, sender: Member, recipient: Member, payload: bytes) -> SentTransaction:
+    async def send(self, sender: PrivacyMember, recipient: PrivacyMember, payload: bytes) -> PrivateTransaction:
         """Send a payload from one node to another. Raises ProbeError."""
 
     @abstractmethod
-    async def read(self, node: NodeInterface, sent: SentTransaction) -> bytes | None:
+    async def read(self, node: NodeInterface, sent: PrivateTransaction) -> bytes | None:
         """The payload as a node reads it. None if it cannot. Raises ProbeError."""
 
 
 class QuorumMethods(Methods):
     """GoQuorum (internal/ethapi/api.go). The node stores the payload first, and the transaction contains its hash."""
 
-    async def send(self, sender: Member, recipient: Member, payload: bytes) -> SentTransaction:
+    async def send(self, sender: PrivacyMember, recipient: PrivacyMember, payload: bytes) -> PrivateTransaction:
         """The value of `v` is 37 or 38 and does not depend on the chain (core/types/quorum_signing.go)."""
         account = Account()
         address = f"0x{account.address.hex()}"
@@ -84,9 +84,9 @@ class QuorumMethods(Methods):
         fields: list[Item] = [0, 0, GAS, account.address, 0, bytes.fromhex(digest[2:])]
         recovery, r, s = account.sign(fields)
         raw = "0x" + encode([*fields, recovery + 37, r, s]).hex()
-        return SentTransaction(str(await call_node(node, "eth_sendRawPrivateTransaction", raw, audience)), digest)
+        return PrivateTransaction(str(await call_node(node, "eth_sendRawPrivateTransaction", raw, audience)), digest)
 
-    async def read(self, node: NodeInterface, sent: SentTransaction) -> bytes | None:
+    async def read(self, node: NodeInterface, sent: PrivateTransaction) -> bytes | None:
         """Other nodes answer with an empty payload."""
         return _parse_bytes(await call_node(node, "eth_getQuorumPayload", sent.payload_id))
 
@@ -95,7 +95,7 @@ class BesuMethods(Methods):
     """Besu (ethereum/core, PrivateTransaction.java). The node sends the payload to the transaction managers, and a
     public transaction with the payload's id to the chain."""
 
-    async def send(self, sender: Member, recipient: Member, payload: bytes) -> SentTransaction:
+    async def send(self, sender: PrivacyMember, recipient: PrivacyMember, payload: bytes) -> PrivateTransaction:
         """The signature includes the keys of the participants."""
         account = Account()
         node = sender.interface
@@ -105,9 +105,9 @@ class BesuMethods(Methods):
         recovery, r, s = account.sign([*fields, chain_id, b"", b"", *audience])
         raw = "0x" + encode([*fields, recovery + 35 + 2 * chain_id, r, s, *audience]).hex()
         marker = str(await call_node(node, "eea_sendRawTransaction", raw))
-        return SentTransaction(marker, marker)
+        return PrivateTransaction(marker, marker)
 
-    async def read(self, node: NodeInterface, sent: SentTransaction) -> bytes | None:
+    async def read(self, node: NodeInterface, sent: PrivateTransaction) -> bytes | None:
         """Other nodes do not find the transaction."""
         transaction = await call_node(node, "priv_getPrivateTransaction", sent.payload_id)
         return _parse_bytes(transaction.get("input")) if isinstance(transaction, dict) else None
@@ -121,13 +121,13 @@ def _parse_bytes(value: object) -> bytes | None:
 
 def find_members(
     nodes: Sequence[ReachedNode], looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]]
-) -> list[Member]:
+) -> list[PrivacyMember]:
     """The nodes that answer from here and whose transaction managers told a pod their keys."""
     managers_by_release = {
         _make_release_key(m.endpoint): m for look in looks for m in managers(look, endpoints.get(look.cluster, ()))
     }
     return [
-        Member(
+        PrivacyMember(
             node.endpoint.organization, node.interface, min(managers_by_release[_make_release_key(node.endpoint)].keys)
         )
         for node in nodes
@@ -139,7 +139,7 @@ def _make_release_key(endpoint: Endpoint) -> tuple[str, str, str]:
     return endpoint.cluster, endpoint.organization, endpoint.release
 
 
-def choose_parties(known: Sequence[Member]) -> tuple[Member, Member, Member | None] | None:
+def choose_parties(known: Sequence[PrivacyMember]) -> tuple[PrivacyMember, PrivacyMember, PrivacyMember | None] | None:
     """The sender, a recipient of another organization, if possible in another cluster, and a node of a third
     organization. None if only one organization has a node."""
     sender, *candidates = known or (None,)
@@ -179,7 +179,7 @@ async def prove(
 
 
 async def prove_between(
-    methods: Methods, sender: Member, recipient: Member, third: Member | None, patience: float
+    methods: Methods, sender: PrivacyMember, recipient: PrivacyMember, third: PrivacyMember | None, patience: float
 ) -> CheckResult:
     """Send a private transaction, and wait up to `patience` seconds until sender and recipient read it. Then try to
     read it at the third node."""
@@ -240,7 +240,7 @@ async def prove_between(
     )
 
 
-def _explain_refusal(sender: Member, recipient: Member, message: str) -> str:
+def _explain_refusal(sender: PrivacyMember, recipient: PrivacyMember, message: str) -> str:
     """The cause of a node's error message, from answers of GoQuorum 24.4.1 and Besu 23.10.2. Besu does not tell which
     of the managers is silent."""
     if "Recipient not found" in message:
@@ -255,7 +255,7 @@ def _explain_refusal(sender: Member, recipient: Member, message: str) -> str:
 
 
 async def _await_payload(
-    methods: Methods, node: NodeInterface, sent: SentTransaction, payload: bytes, deadline: float
+    methods: Methods, node: NodeInterface, sent: PrivateTransaction, payload: bytes, deadline: float
 ) -> int | None:
     """The number of the block with the transaction, when the node can read the payload. None after the deadline."""
     block = await block_of(node, sent.transaction, deadline)
@@ -270,7 +270,7 @@ async def _await_payload(
 
 
 def _make_result(
-    sender: Member, summary: str, code: str | None, evidence: Sequence[str], remedy: str | None = None
+    sender: PrivacyMember, summary: str, code: str | None, evidence: Sequence[str], remedy: str | None = None
 ) -> CheckResult:
     return CheckResult(
         id=PRIVATE_TRANSACTION,

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import NO_PROGRAM, Question
+from bevel_tui.reachability.probe_pod.script import NO_PROGRAM, HostQuestion
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
@@ -45,9 +45,9 @@ class Manager:
     known: frozenset[str]
 
 
-def questions(endpoints: Sequence[Endpoint]) -> list[Question]:
+def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     """The requests of a pod in the endpoints' own cluster."""
-    return [Question(host, (("managers", port),)) for host, port in map(health_address, with_health(endpoints))]
+    return [HostQuestion(host, (("managers", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
 def managers(look: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:

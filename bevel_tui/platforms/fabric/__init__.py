@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.versions.version_facts import read_current
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_image
 from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
@@ -68,9 +68,9 @@ PLATFORM = Platform(
     },
     first_chart_versions={"fabric-orderernode": (1, 1, 0), "fabric-peernode": (1, 1, 0)},
     volumes={
-        "fabric-ca-server": (Volume("storage.size", "fixed"),),
-        "fabric-orderernode": (Volume("storage.size", "ledger"),),
-        "fabric-peernode": (Volume("storage.peer", "ledger"), Volume("storage.couchdb", "database")),
+        "fabric-ca-server": (VolumeSize("storage.size", "fixed"),),
+        "fabric-orderernode": (VolumeSize("storage.size", "ledger"),),
+        "fabric-peernode": (VolumeSize("storage.peer", "ledger"), VolumeSize("storage.couchdb", "database")),
     },
     modules={
         "names": "bevel_tui.platforms.fabric.names",

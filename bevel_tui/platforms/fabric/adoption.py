@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.platforms.common.adoption_records import (
+    AdoptedMember,
+    AdoptedNamespace,
     Description,
     InstalledRelease,
-    Member,
-    Place,
     as_planned,
     given_names,
 )
@@ -41,13 +41,13 @@ _CHAINCODE = re.compile(r"fabric-(external-)?chaincode")
 _SUBJECT = re.compile(r"(C|ST|L|O|OU)=[^,=]+(,(C|ST|L|O|OU)=[^,=]+)*")
 
 
-def shared(place: Place) -> frozenset[str]:
+def shared(place: AdoptedNamespace) -> frozenset[str]:
     """The CA certificate of the orderers, which the namespace of every organization contains."""
     texts = (data.get("cacert", "") for name, data in place.config_maps.items() if name.endswith(ORDERER_TLS))
     return frozenset("".join(text.split()) for text in texts if text.strip())
 
 
-def describe(places: Sequence[Place]) -> Description:
+def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
     founder = next((place for place in places if place.of("fabric-genesis")), None)
     if founder is None:
@@ -93,7 +93,7 @@ def _read_version(release: InstalledRelease) -> str:
     return image.rpartition(":")[2] if image else release.text("global.version")
 
 
-def _organization_name(place: Place) -> str:
+def _organization_name(place: AdoptedNamespace) -> str:
     """The organization's name, as in certificates and MSP ids."""
     return next(
         (name for node in place.of(*_NODES) if (name := node.text("certs.orgData.orgName"))), place.organization
@@ -101,7 +101,7 @@ def _organization_name(place: Place) -> str:
 
 
 def _list_channels(
-    genesis: InstalledRelease, places: Sequence[Place], creators: Mapping[str, str]
+    genesis: InstalledRelease, places: Sequence[AdoptedNamespace], creators: Mapping[str, str]
 ) -> list[dict[str, Any]]:
     """The channels of the genesis, then other channels that peers have joined."""
     members_by_channel = {
@@ -123,7 +123,9 @@ def _joined_channel(join: InstalledRelease) -> str:
     return join.text("peer.channelName", DEFAULT_CHANNEL).lower()
 
 
-def _describe_member(place: Place, name: str, founds: bool, channels: Iterable[Mapping[str, Any]]) -> Member:
+def _describe_member(
+    place: AdoptedNamespace, name: str, founds: bool, channels: Iterable[Mapping[str, Any]]
+) -> AdoptedMember:
     orderers = [release.name for release in place.of("fabric-orderernode")]
     peers = place.of("fabric-peernode")
     prefix = "orderer" if founds else f"orderer-{name}-"
@@ -146,7 +148,7 @@ def _describe_member(place: Place, name: str, founds: bool, channels: Iterable[M
                 names[f"{peer}-{channel['name']}"] = str(join)
     subjects = [node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)]
     users = [user for user in _list_users(peers) if _is_valid_user(user)]
-    return Member(
+    return AdoptedMember(
         place=place,
         name=name,
         nodes={
@@ -187,7 +189,7 @@ def _is_valid_user(user: Mapping[str, Any]) -> bool:
     return True
 
 
-def _list_unsupported_settings(place: Place) -> list[tuple[str, str]]:
+def _list_unsupported_settings(place: AdoptedNamespace) -> list[tuple[str, str]]:
     """Names with which channel updates would not find the organization."""
     name = _organization_name(place)
     unsupported_users = [user["name"] for user in _list_users(place.of("fabric-peernode")) if not _is_valid_user(user)]
@@ -207,7 +209,7 @@ def _list_unsupported_settings(place: Place) -> list[tuple[str, str]]:
     return [*users, ("name", sentence)]
 
 
-def _report_chaincodes(places: Sequence[Place]) -> list[tuple[str, str]]:
+def _report_chaincodes(places: Sequence[AdoptedNamespace]) -> list[tuple[str, str]]:
     release_names = sorted(
         {release.name for place in places for release in place.releases if _CHAINCODE.match(release.chart)}
     )

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import UnsignedUpdate, Update, find_owner, list_orderers, majority
-from bevel_tui.platforms.fabric.history import Channels, list_organizations_with_keys, plan_changes, read_facts
+from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, plan_changes, read_facts
 from bevel_tui.platforms.fabric.images import read_version
 from bevel_tui.platforms.fabric.names import (
     channels,
@@ -50,7 +50,7 @@ def _make_refusal(channel: str, code: str, before: str, after: str, reason: str)
     return Effect(f"channel {channel}", before, after, "risk", f"{CHANNEL}{channel}", reason, code, channel)
 
 
-def _check_msp_ids(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:
+def _check_msp_ids(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """An id stays with its organization. The preset of an adopted one may come to state the id that it has."""
     former_ids, ids = {**facts.msp_ids, **list_stated_ids(past.applied)}, list_stated_ids(wanted)
     with_keys = list_organizations_with_keys(past)
@@ -65,7 +65,7 @@ def _check_msp_ids(past: Past, facts: Channels, wanted: Network) -> Iterator[Eff
             yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks know {owners[msp]} by this id")
 
 
-def _check_users(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:
+def _check_users(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """A certificate keeps its rights until it is revoked, and a revocation cannot be undone."""
     former_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
     unmanaged = facts.participants.keys() - {channel.name for channel in channels(wanted)}
@@ -86,7 +86,7 @@ def _check_users(past: Past, facts: Channels, wanted: Network) -> Iterator[Effec
             yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
-def _check_orderer_counts(past: Past, facts: Channels, wanted: Network) -> Iterator[Effect]:
+def _check_orderer_counts(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """Channel updates can add and remove orderers only for organizations that have some already (2.5)."""
     names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
     owners = {name: [find_owner(orderer) for orderer in facts.list_consenters(name)] for name in names}
@@ -163,7 +163,7 @@ def _describe_unsigned(past: Past, unsigned: UnsignedUpdate) -> Iterator[Effect]
         yield make_effect("member-stays", name, sentence, "warning")
 
 
-def _describe_channels(past: Past, planned: Channels, wanted: Network) -> Iterator[Effect]:
+def _describe_channels(past: Past, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     names = {channel.name for channel in channels(wanted)}
     for name in planned.new_channels:
         yield make_effect(

@@ -36,7 +36,7 @@ _UNSEEN = Installed("begun")
 
 
 @dataclass(frozen=True, slots=True)
-class Channels:
+class ChannelHistory:
     """By channel: its participants and orderers at its creation. `updates`: later changes of both."""
 
     participants: NamesByChannel = field(default_factory=dict)
@@ -61,17 +61,17 @@ class Channels:
         return consenters_of_channel(channel, self.consenters, self.updates)
 
 
-def channels_of(past: Past) -> Channels:
+def channels_of(past: Past) -> ChannelHistory:
     """The channels in a past, as its plan needs them. Empty for a new network."""
-    return past.ledger if isinstance(past.ledger, Channels) else Channels()
+    return past.ledger if isinstance(past.ledger, ChannelHistory) else ChannelHistory()
 
 
-def read_facts(past: Past) -> Channels:
+def read_facts(past: Past) -> ChannelHistory:
     """The channels as the next deployment finds them. What nobody has settled otherwise has happened."""
     return _confirm(_presume(past), {"planned"})
 
 
-def _presume(past: Past) -> Channels:
+def _presume(past: Past) -> ChannelHistory:
     ledger = channels_of(past)
     if not ledger.is_presumed:
         return ledger
@@ -80,7 +80,7 @@ def _presume(past: Past) -> Channels:
     )
 
 
-def _confirm(ledger: Channels, states: set[State]) -> Channels:
+def _confirm(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
     """The record in which all changes with these states are done."""
     return replace(
         ledger,
@@ -93,12 +93,12 @@ def _confirm(ledger: Channels, states: set[State]) -> Channels:
     )
 
 
-def after(past: Past, network: Network) -> Channels:
+def after(past: Past, network: Network) -> ChannelHistory:
     """The history after a deployment of `network`."""
     return plan_changes(past, network)[0]
 
 
-def plan_changes(past: Past, network: Network) -> tuple[Channels, UpdatePlanner]:
+def plan_changes(past: Past, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
     """The result of `after`, and the planner, which knows the updates that lack signatures."""
     wanted = {channel.name: channel.participants for channel in channels(network)}
     facts = read_facts(past)
@@ -117,7 +117,7 @@ def plan_changes(past: Past, network: Network) -> tuple[Channels, UpdatePlanner]
     for update in planner.withdrawn:
         used_numbers[update.channel] = max(update.number, used_numbers.get(update.channel, 0))
     new_channels: dict[str, State] = {name: "planned" for name in wanted if name not in facts.participants}
-    ledger = Channels(
+    ledger = ChannelHistory(
         {**wanted, **facts.participants},
         {**dict.fromkeys(wanted, list_orderers(network)), **facts.consenters},
         tuple(planner.updates),
@@ -144,7 +144,7 @@ def _drop_departed_signers(updates: Iterable[Update], names: set[str]) -> tuple[
     )
 
 
-def _forget_channels(ledger: Channels, names: set[str]) -> Channels:
+def _forget_channels(ledger: ChannelHistory, names: set[str]) -> ChannelHistory:
     return replace(
         ledger,
         participants={name: members for name, members in ledger.participants.items() if name not in names},
@@ -158,7 +158,7 @@ def _forget_channels(ledger: Channels, names: set[str]) -> Channels:
 # ---------------------------------------------------------------- what has happened
 
 
-def settle(past: Past, releases: Releases) -> Channels:
+def settle(past: Past, releases: Releases) -> ChannelHistory:
     """The history with what has really happened. `releases` are those of the past's plan, by step id."""
     ledger, first = _presume(past), founder(past.applied)
     genesis = releases_by_role(past.applied, first)["genesis"][0].name
@@ -227,7 +227,7 @@ def _settle_definitions(past: Past, releases: Releases, definitions: Definitions
     return settled
 
 
-def _settle_channels(past: Past, releases: Releases, ledger: Channels) -> Channels:
+def _settle_channels(past: Past, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
     """Forget the channels without a genesis block. Other operators would not, so with them, every channel counts."""
     organizations = past.applied.organizations
     later = ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}
@@ -254,7 +254,7 @@ def grew(past: Past) -> bool:
     return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())
 
 
-def to_data(ledger: Channels) -> dict[str, str]:
+def to_data(ledger: ChannelHistory) -> dict[str, str]:
     """The entries for the ConfigMap. Members with earlier versions read all but ``facts.json`` from bundles."""
     sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
     facts = {
@@ -291,7 +291,7 @@ def _load_update(data: Mapping[str, Any]) -> Update:
     return Update(**{**data, "signers": tuple(data["signers"]), "replaces": replaced and _load_update(replaced)})
 
 
-def of_data(data: Mapping[str, str], founding: Network) -> Channels:
+def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
     """Read the entries. Raises ValueError, KeyError or TypeError for invalid data."""
     participants = {name: tuple(names) for name, names in json.loads(data.get("channels.json") or "{}").items()}
     # data from before orderers could change has the founding orderers
@@ -300,7 +300,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> Channels:
     entries = json.loads(data.get("updates.json") or "[]")
     if "facts.json" not in data:
         sequences = json.loads(data.get("sequences.json") or "{}")
-        return Channels(
+        return ChannelHistory(
             participants,
             consenters,
             tuple(_presume_replaced(_load_update(entry)) for entry in entries),
@@ -310,7 +310,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> Channels:
         )
     facts = json.loads(data["facts.json"])
     states = (facts["open_updates"].get(_load_update(entry).release, {"state": "done"}) for entry in entries)
-    return Channels(
+    return ChannelHistory(
         participants,
         consenters,
         tuple(_load_update(entry | state) for entry, state in zip(entries, states, strict=True)),

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from bevel_tui.platforms.common.platform import Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.indy.settings import Indy, IndyRoles, count_needed_stewards
 
 
@@ -48,7 +48,7 @@ PLATFORM = Platform(
     proposed_organizations=("authority", "university", "employer", "agency", "registry"),
     first_chart_versions={"indy-node": (1, 0, 1)},
     volumes={
-        "indy-node": (Volume("storage.data", "ledger"),),
+        "indy-node": (VolumeSize("storage.data", "ledger"),),
     },
     modules={
         "names": "bevel_tui.platforms.indy.names",

@@ -6,7 +6,13 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, get_args
 
-from bevel_tui.platforms.common.adoption_records import Description, Member, Place, as_planned, given_names
+from bevel_tui.platforms.common.adoption_records import (
+    AdoptedMember,
+    AdoptedNamespace,
+    Description,
+    as_planned,
+    given_names,
+)
 from bevel_tui.platforms.indy.placeholder_charts import GENESIS
 from bevel_tui.platforms.indy.settings import Indy
 
@@ -19,13 +25,13 @@ endpoints = as_planned
 _IPV4 = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 
 
-def shared(place: Place) -> frozenset[str]:
+def shared(place: AdoptedNamespace) -> frozenset[str]:
     """The pool's genesis, which the namespace of every organization contains."""
     text = "".join(place.data("ptg", GENESIS["ptg"]).split())
     return frozenset({text}) if text else frozenset()
 
 
-def describe(places: Sequence[Place]) -> Description:
+def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
     founder_places = [p for p in places if any(not r.on("settings.secondaryGenesis") for r in p.of("indy-genesis"))]
     if not founder_places:
@@ -58,7 +64,7 @@ def describe(places: Sequence[Place]) -> Description:
     )
 
 
-def _find_addresses(places: Sequence[Place]) -> dict[str, dict[str, Any]]:
+def _find_addresses(places: Sequence[AdoptedNamespace]) -> dict[str, dict[str, Any]]:
     """The address of each cluster in the genesis."""
     addresses_by_cluster: dict[str, dict[str, Any]] = {}
     for place in places:
@@ -69,7 +75,7 @@ def _find_addresses(places: Sequence[Place]) -> dict[str, dict[str, Any]]:
     return addresses_by_cluster
 
 
-def _describe_member(place: Place) -> tuple[Member, list[tuple[str, str]]]:
+def _describe_member(place: AdoptedNamespace) -> tuple[AdoptedMember, list[tuple[str, str]]]:
     """Describe an organization by the identities whose keys it has."""
     name = place.organization
     keys = place.of("indy-key-mgmt")
@@ -91,7 +97,7 @@ def _describe_member(place: Place) -> tuple[Member, list[tuple[str, str]]]:
             ("release_ports", f"the client port of {', '.join(apart)} does not directly follow the p2p port")
         )
     return (
-        Member(
+        AdoptedMember(
             place=place,
             name=name,
             nodes={

@@ -6,7 +6,14 @@ import re
 from typing import Any
 
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import IMAGES, BevelYaml, Node, Part, Reading, Writing
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
+    IMAGES,
+    BevelYaml,
+    ImportedPlatform,
+    Reading,
+    Writing,
+    YamlValue,
+)
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import HANDED_OVER
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.platforms.indy.settings import Indy
@@ -14,9 +21,9 @@ from bevel_tui.platforms.indy.settings import Indy
 _ADDRESS = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 
 
-def read(reading: Reading) -> Part:
+def read(reading: Reading) -> ImportedPlatform:
     """Read the settings of an Indy network."""
-    part = Part({"type": "indy"}, "indy", {}, founds=lambda node: bool(_read_single(node, "trustee")))
+    part = ImportedPlatform({"type": "indy"}, "indy", {}, founds=lambda node: bool(_read_single(node, "trustee")))
     version = reading.network.text("version")
     if version:
         part.platform["version"] = version
@@ -33,7 +40,7 @@ def read(reading: Reading) -> Part:
     return part
 
 
-def _read_organization(part: Part, organization: Node) -> None:
+def _read_organization(part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     stewards = services.items("stewards")
@@ -66,7 +73,7 @@ def _read_organization(part: Part, organization: Node) -> None:
             )
 
 
-def _read_single(organization: Node, role: str) -> Node:
+def _read_single(organization: YamlValue, role: str) -> YamlValue:
     """The organization's trustee or endorser. Files of Bevel before 1.0 have a list of them, under the plural."""
     services = organization.get("services")
     identities = services.items(f"{role}s")

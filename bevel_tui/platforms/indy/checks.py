@@ -10,7 +10,7 @@ from bevel_tui.platforms.indy import pool_agreement
 from bevel_tui.platforms.indy.node_addresses import CLIENTS
 from bevel_tui.platforms.indy.probes import pool_member, zmq_greeting
 from bevel_tui.platforms.indy.transaction import prove
-from bevel_tui.reachability.ledger_questions import Probe
+from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
@@ -42,7 +42,7 @@ def public_key(text: str, steward: str) -> str | None:
 
 
 CHECKS = Checks(
-    probes={"zmq": Probe(_probe_greeting), CLIENTS: Probe(_tells_ledger)},
+    probes={"zmq": ProtocolProbe(_probe_greeting), CLIENTS: ProtocolProbe(_tells_ledger)},
     asked_again=lambda network: frozenset({CLIENTS}),
     compare=(pool_agreement.compare,),
     common=pool_agreement.describe_transactions,

@@ -8,7 +8,7 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode, PodUnavailable
+from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
 from bevel_tui.platforms.indy.node_addresses import CLIENTS
@@ -30,7 +30,7 @@ class _Pool:
     """The nodes that can be asked, the best one first."""
 
     access: LedgerAccess
-    nodes: list[LedgerNode]
+    nodes: list[NodeAccess]
     organizations: Mapping[str, str]
     #: how many transactions have been read
     entries: int = 0
@@ -50,7 +50,7 @@ class _Pool:
         raise PodUnavailable(f"no node in the pool is responding ({reasons or 'none is known'})")
 
 
-async def _ask_node(node: LedgerNode, ledger: str, number: int) -> dict[str, Any]:
+async def _ask_node(node: NodeAccess, ledger: str, number: int) -> dict[str, Any]:
     """A node's answer to GET_TXN. Raises ProbeError."""
     key = None if node.trust is None else public_key(node.trust.pem, node.endpoint.release)
     if node.target is None or key is None:
@@ -76,7 +76,7 @@ async def follow(
 
 
 async def _follow_node(
-    pool: _Pool, node: LedgerNode, ledgers: Sequence[str], query: LedgerQuery
+    pool: _Pool, node: NodeAccess, ledgers: Sequence[str], query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """Yield the number of the newest transaction in each ledger of a node, when it changes."""
     reported: dict[str, NodeHeight] = {}
@@ -168,7 +168,7 @@ async def read_members(access: LedgerAccess) -> dict[str, str]:
     return list_validators(answers)
 
 
-def _find_stewards(nodes: Sequence[LedgerNode]) -> dict[str, str]:
+def _find_stewards(nodes: Sequence[NodeAccess]) -> dict[str, str]:
     """The organizations of the stewards in the pool's genesis, by DID."""
     owners = {node.endpoint.release: node.endpoint.organization for node in nodes}
     stewards = {}

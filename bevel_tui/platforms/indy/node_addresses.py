@@ -24,7 +24,7 @@ CLIENTS = "indy-client"
 
 
 @dataclass(frozen=True, slots=True)
-class Places:
+class StewardAddresses:
     """The addresses and ports of all stewards of a network."""
 
     network: Network

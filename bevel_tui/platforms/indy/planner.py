@@ -25,7 +25,7 @@ from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.indy import placeholder_charts
 from bevel_tui.platforms.indy.names import indy_roles, releases, trustee_of
-from bevel_tui.platforms.indy.node_addresses import Places, Ports
+from bevel_tui.platforms.indy.node_addresses import Ports, StewardAddresses
 from bevel_tui.platforms.indy.patches import table
 from bevel_tui.platforms.indy.placeholder_charts import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
 from bevel_tui.platforms.indy.placeholder_pods import BEHAVIOURS, VERSION
@@ -141,8 +141,8 @@ class _Planner:
         return {o.name: releases(self.network, o) for o in self.network.organizations}
 
     @cached_property
-    def places(self) -> Places:
-        return Places(self.network, self.ports)
+    def places(self) -> StewardAddresses:
+        return StewardAddresses(self.network, self.ports)
 
     def stewards(self, organization: Organization) -> tuple[str, ...]:
         """The identities of an organization's stewards, which are also the names of their releases."""

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.pod_commands import Mount, PodAnswer, PodCommand, Pods, nothing_sent
+from bevel_tui.platforms.common.pod_commands import Mount, PodAnswer, PodCommand, PodRunner, nothing_sent
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.platforms.indy.placeholder_charts import LEDGER_TXN
 from bevel_tui.reachability.ledger_questions import TRANSACTION
@@ -37,7 +37,7 @@ _WRITE = read_script(__file__, "write_identity.sh")
 _READ = read_script(__file__, "read_identity.sh")
 
 
-async def prove(network: Network, pods: Pods) -> CheckResult:
+async def prove(network: Network, pods: PodRunner) -> CheckResult:
     """Write an identity in a trustee's cluster, and read it in every other cluster, or in the same one if it is the
     only one."""
     clusters = frozenset(pods.clusters)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.ethereum.services import list_services
 from bevel_tui.platforms.quorum.genesis import refusal
@@ -27,9 +27,9 @@ PLATFORM = Platform(
     genesis_refusal=refusal,
     volumes={
         "quorum-node": (
-            Volume("storage.size", "ledger"),
-            Volume("tessera.storage.size", "fixed", "transaction-manager"),
-            Volume("tessera.storage.dbSize", "database", "transaction-manager"),
+            VolumeSize("storage.size", "ledger"),
+            VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
+            VolumeSize("tessera.storage.dbSize", "database", "transaction-manager"),
         ),
     },
     modules={

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.platforms.common.adoption_records import Description, Place
-from bevel_tui.platforms.ethereum.adoption import Chain
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description
+from bevel_tui.platforms.ethereum.adoption import EthereumPlatform
 from bevel_tui.records.steps import Endpoint, ReleaseStep
 
-_CHAIN = Chain("quorum", first=0)
+_CHAIN = EthereumPlatform("quorum", first=0)
 #: the chart's default [quorum-node/values.yaml]
 _NETWORK_ID = 10
 
@@ -33,7 +33,7 @@ def endpoints(step: ReleaseStep) -> tuple[Endpoint, ...]:
     )
 
 
-def describe(places: Sequence[Place]) -> Description:
+def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
     description = _CHAIN.describe(places)
     numbers = {node.value("node.quorum.networkId", _NETWORK_ID) for place in places for node in place.of("quorum-node")}

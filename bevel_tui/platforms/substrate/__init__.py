@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.platform import Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
-from bevel_tui.platforms.common.volumes import Volume
+from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.substrate.genesis import refusal
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles, count_needed_validators
 
@@ -35,7 +35,7 @@ PLATFORM = Platform(
     shell_question=("system_health", "[]"),
     genesis_refusal=refusal,
     volumes={
-        "substrate-node": (Volume("storage.size", "ledger"),),
+        "substrate-node": (VolumeSize("storage.size", "ledger"),),
     },
     modules={
         "names": "bevel_tui.platforms.substrate.names",

@@ -6,10 +6,10 @@ import hashlib
 from collections.abc import Sequence
 
 from bevel_tui.platforms.common.adoption_records import (
+    AdoptedMember,
+    AdoptedNamespace,
     Description,
     InstalledRelease,
-    Member,
-    Place,
     as_planned,
     given_names,
     natural_key,
@@ -21,13 +21,13 @@ COMMON = ("proxy.provider", "proxy.external_url")
 endpoints = as_planned
 
 
-def shared(place: Place) -> frozenset[str]:
+def shared(place: AdoptedNamespace) -> frozenset[str]:
     """The digest of the chain's specification, which the namespace of every organization contains."""
     text = place.data("substrate-genesis", "genesis")
     return frozenset({hashlib.sha256(text.encode()).hexdigest()}) if text else frozenset()
 
 
-def describe(places: Sequence[Place]) -> Description:
+def describe(places: Sequence[AdoptedNamespace]) -> Description:
     """See `Adoption.describe`."""
     founder = next((place for place in places if place.of("substrate-genesis")), None)
     if founder is None:
@@ -51,7 +51,7 @@ def describe(places: Sequence[Place]) -> Description:
     )
 
 
-def _describe_member(place: Place) -> Member:
+def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
     name = place.organization
     nodes = place.of("substrate-node")
     validators = [node for node in nodes if node.text("node.role", "validator") == "validator"]
@@ -69,7 +69,7 @@ def _describe_member(place: Place) -> Member:
                 if planned_name != actual_name
             }
     names |= given_names([f"dscp-ipfs-node-{name}-{i + 1}" for i in range(len(ipfs))], [node.name for node in ipfs])
-    return Member(
+    return AdoptedMember(
         place=place,
         name=name,
         nodes={"validators": len(validators), "members": len(members), "ipfs": len(ipfs)},

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import IMAGES, BevelYaml, Node, Part, Reading, Writing
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
+    IMAGES,
+    BevelYaml,
+    ImportedPlatform,
+    Reading,
+    Writing,
+    YamlValue,
+)
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import HANDED_OVER, PORTS
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.settings import Substrate
@@ -19,10 +26,10 @@ VERSIONS = ("latest", "v4.2.2", "v4.3.1")
 VALIDATORS = ("validator", "bootnode")
 
 
-def read(reading: Reading) -> Part:
+def read(reading: Reading) -> ImportedPlatform:
     """Read the settings of a Substrate network."""
     config = reading.network.get("config")
-    part = Part({"type": "substrate"}, "substrate", {}, founds=_has_validators)
+    part = ImportedPlatform({"type": "substrate"}, "substrate", {}, founds=_has_validators)
     version, image = reading.network.text("version"), config.text("node_image", IMAGE)
     if image.rsplit("/", maxsplit=1)[-1] != IMAGE:
         config.get("node_image").note(
@@ -42,11 +49,11 @@ def read(reading: Reading) -> Part:
     return part
 
 
-def _has_validators(organization: Node) -> bool:
+def _has_validators(organization: YamlValue) -> bool:
     return any(peer.text("type") in VALIDATORS for peer in organization.get("services").items("peers"))
 
 
-def _read_organization(reading: Reading, part: Part, organization: Node) -> None:
+def _read_organization(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     if organization.get("auth").text("type", "NONE") != "NONE":
         organization.get("auth").whole()

@@ -7,7 +7,7 @@ import re
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode, LedgerUnreadable
+from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.ledger_pods import (
     build_command,
     describe_query,
@@ -54,7 +54,7 @@ async def _follow_clusters(
     if not nodes:
         raise LedgerUnreadable("the network has no nodes in these clusters")
 
-    def follow_cluster(cluster_nodes: Sequence[LedgerNode]) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+    def follow_cluster(cluster_nodes: Sequence[NodeAccess]) -> AsyncGenerator[NodeHeight | LedgerBlock]:
         return _follow_cluster(network, access, cluster_nodes, query, entry)
 
     async with aclosing(follow_clusters(access, nodes, follow_cluster)) as entries:
@@ -63,7 +63,7 @@ async def _follow_clusters(
 
 
 async def _follow_cluster(
-    network: Network, access: LedgerAccess, nodes: Sequence[LedgerNode], query: LedgerQuery, entry: str
+    network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess], query: LedgerQuery, entry: str
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     environment = {
         "NODES": " ".join(str(node.endpoint.health) for node in nodes),

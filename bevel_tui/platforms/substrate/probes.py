@@ -15,7 +15,7 @@ from typing import NamedTuple
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, Question
+from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, HostQuestion
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
@@ -27,9 +27,9 @@ HALTED = 90.0
 _METHOD = "system_health"
 
 
-def questions(endpoints: Sequence[Endpoint]) -> list[Question]:
+def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     """The requests of a pod in the endpoints' own cluster. Empty for nodes that answer requests through the gateway."""
-    return [Question(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
+    return [HostQuestion(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
 def judge(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:

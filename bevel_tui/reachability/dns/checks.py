@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import explain_wrong_answers, zones
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Zone
-from bevel_tui.reachability.dns.explain_wrong_answers import Way
+from bevel_tui.reachability.dns.explain_wrong_answers import TargetMismatch
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.zones import ZoneFacts
@@ -167,7 +167,7 @@ class NameChecks:
             evidence = (*evidence, f"the gateway's name resolves to: {' '.join(behind)}")
         if lookup.chain:
             evidence = (*evidence, f"aliases: {' -> '.join(lookup.chain)}")
-        way = Way(host, answered, lookup.chain, self.addresses, behind, lookup.ttl, self.others)
+        way = TargetMismatch(host, answered, lookup.chain, self.addresses, behind, lookup.ttl, self.others)
         fault = explain_wrong_answers.target_fault(way, self.remedies)
         if fault is not None and fault.code in ("dns-wrong-address", "dns-internal-address", "dns-alias-elsewhere"):
             above = await self._parent_wildcard_addresses()

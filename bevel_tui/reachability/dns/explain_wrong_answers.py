@@ -106,7 +106,7 @@ def missing_address_fault(
 
 
 @dataclass(frozen=True, slots=True)
-class Way:
+class TargetMismatch:
     """The expected and the actual target of a name.
 
     - `behind`: addresses of the gateway's host name, if it has one.
@@ -124,7 +124,7 @@ class Way:
     above: tuple[str, ...] = ()
 
 
-def target_fault(way: Way, remedies: Remedies) -> Problem | None:
+def target_fault(way: TargetMismatch, remedies: Remedies) -> Problem | None:
     """The reason why a name does not lead to its gateway, or a weakness of its records. None if there is no problem."""
     answered = {normalize_address(address) for address in way.answered}
     right = {normalize_address(address) for address in (*way.expected, *way.behind) if is_ip(address)}
@@ -177,20 +177,20 @@ def address_name_fault(host: str, lookup: Lookup, domain: str) -> Problem:
     )
 
 
-def blocked_address_fault(way: Way, domain: str, remedies: Remedies) -> Problem:
+def blocked_address_fault(way: TargetMismatch, domain: str, remedies: Remedies) -> Problem:
     """The fault of a name whose authoritative servers answer with another address than the name contains."""
     summary = f"{way.host} resolves to {' '.join(way.answered)} instead of the address in its name"
     return Problem(summary, address_names.advise_blocked_address(domain, remedies.service), code="dns-address-blocked")
 
 
-def moved_gateway_fault(way: Way, address: str, remedies: Remedies) -> Problem:
+def moved_gateway_fault(way: TargetMismatch, address: str, remedies: Remedies) -> Problem:
     """The fault of a name that contains an address which the gateway no longer has."""
     summary = f"{way.host} contains {address}, but the gateway's address is now {' '.join(way.expected)}"
     return Problem(summary, address_names.advise_address(address, remedies.service), code="dns-gateway-moved")
 
 
 def _missing_gateway_address(
-    way: Way, answered: Collection[str], right: Collection[str], named: Sequence[str], remedies: Remedies
+    way: TargetMismatch, answered: Collection[str], right: Collection[str], named: Sequence[str], remedies: Remedies
 ) -> Problem | None:
     if named:
         return None  # an alias, or what its provider made of one: addresses change as the load balancer likes

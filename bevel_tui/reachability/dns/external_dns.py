@@ -61,7 +61,7 @@ EXTERNAL_DNS_KIND = CheckKind(
 
 
 @dataclass(frozen=True, slots=True)
-class Controller:
+class ExternalDnsController:
     """An external-dns Deployment. `args` are the container's arguments, `env` its plain-text variables."""
 
     namespace: str
@@ -173,7 +173,7 @@ class Controller:
         return (*names, f"{prefix.replace('%{record_type}', '')}{first}{suffix.replace('%{record_type}', '')}.{parent}")
 
 
-def find_controllers(deployments: Sequence[Mapping[str, Any]]) -> tuple[Controller, ...]:
+def find_controllers(deployments: Sequence[Mapping[str, Any]]) -> tuple[ExternalDnsController, ...]:
     """The Deployments of a cluster whose image is called external-dns."""
     external_dns_controllers = []
     for deployment in deployments:
@@ -191,7 +191,7 @@ def find_controllers(deployments: Sequence[Mapping[str, Any]]) -> tuple[Controll
             version = (int(number[1]), int(number[2])) if number else None
             labels = (deployment["spec"].get("selector") or {}).get("matchLabels") or {}
             external_dns_controllers.append(
-                Controller(
+                ExternalDnsController(
                     meta["namespace"],
                     meta["name"],
                     ready,
@@ -244,7 +244,7 @@ def _matches_pattern(pattern: str, domain: str) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class Facts:
+class ExternalDnsFacts:
     """Facts for `judge`.
 
     - `may_list`: None if the API server did not say.
@@ -258,7 +258,7 @@ class Facts:
 
     domain: str
     service: str
-    controllers: tuple[Controller, ...]
+    controllers: tuple[ExternalDnsController, ...]
     may_list: bool | None = None
     annotated: tuple[str, ...] = ()
     registry: Mapping[str, tuple[str, ...]] | None = None
@@ -273,19 +273,19 @@ class Facts:
 
 
 def choose_controller(
-    controllers: Sequence[Controller],
+    controllers: Sequence[ExternalDnsController],
     domain: str,
     service: str | None = None,
     metadata: Object | None = None,
     *,
     is_private: bool | None = None,
-) -> Controller | None:
+) -> ExternalDnsController | None:
     """The controller that is responsible for a domain on a Service. If none is, the nearest one, to explain the reason.
 
-    `service` and `metadata` are as in `Controller.overlooks`. `is_private`: the kind of the domain's zone, if it is known.
+    `service` and `metadata` are as in `ExternalDnsController.overlooks`. `is_private`: the kind of the domain's zone, if it is known.
     """
 
-    def rank(controller: Controller) -> tuple[bool, ...]:
+    def rank(controller: ExternalDnsController) -> tuple[bool, ...]:
         sees_service = (
             controller.overlooks(service, metadata) is None if service else "service" in controller.option("source")
         )
@@ -295,7 +295,7 @@ def choose_controller(
     return max(controllers, key=rank, default=None)
 
 
-def reason_to_keep(one: Controller, domain: str) -> str | None:
+def reason_to_keep(one: ExternalDnsController, domain: str) -> str | None:
     """The reason why a controller keeps a record after its name has left all Services. None if it removes the record."""
     name = f"external-dns {one.namespace}/{one.name}"
     policy = next(iter(one.option("policy")), "sync")
@@ -310,7 +310,7 @@ def reason_to_keep(one: Controller, domain: str) -> str | None:
     return None
 
 
-def judge(facts: Facts) -> CheckOutcome:
+def judge(facts: ExternalDnsFacts) -> CheckOutcome:
     """The first reason why the record will not be created, or None."""
     controller = choose_controller(
         facts.controllers, facts.domain, facts.service, facts.metadata, is_private=facts.is_private
@@ -364,13 +364,15 @@ def judge(facts: Facts) -> CheckOutcome:
     return _judge_owner(facts, controller, name, evidence)
 
 
-def _advise_source(controller: Controller, name: str) -> str:
+def _advise_source(controller: ExternalDnsController, name: str) -> str:
     if controller.option("annotation-filter"):
         return f"Add the selected annotation to the gateway's Service (clusters[].gateway_annotations), or change the arguments of Deployment {name}."
     return f"Change the arguments of Deployment {name}."
 
 
-def _judge_missing_pod(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> CheckOutcome:
+def _judge_missing_pod(
+    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
+) -> CheckOutcome:
     if secret := facts.missing_secret:
         command = advise_credentials(facts.context, controller.namespace, secret, controller.key_of(secret))
         summary = f"external-dns {name} cannot start, because Secret {secret} does not exist"
@@ -383,7 +385,9 @@ def _judge_missing_pod(facts: Facts, controller: Controller, name: str, evidence
     return _failed_verdict("external-dns-not-ready", summary, evidence, remedy)
 
 
-def _judge_error(facts: Facts, controller: Controller, name: str, evidence: tuple[str, ...]) -> CheckOutcome:
+def _judge_error(
+    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
+) -> CheckOutcome:
     start = kubectl(facts.context, controller.namespace)
     remedy = external_dns_log.advise(facts.error)
     if controller.secrets:
@@ -400,7 +404,9 @@ def _judge_error(facts: Facts, controller: Controller, name: str, evidence: tupl
     )
 
 
-def _judge_owner(facts: Facts, one: Controller, name: str, evidence: tuple[str, ...]) -> CheckOutcome:
+def _judge_owner(
+    facts: ExternalDnsFacts, one: ExternalDnsController, name: str, evidence: tuple[str, ...]
+) -> CheckOutcome:
     ok = CheckOutcome("ok", f"external-dns {name} creates the records for {facts.domain}", evidence)
     if one.blind:
         summary = f"external-dns {name} cannot read the zone for {facts.domain}: it does not remove records, and may overwrite other owners' records"

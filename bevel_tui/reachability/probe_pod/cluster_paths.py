@@ -14,7 +14,7 @@ from typing import Literal
 
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog, Question, Try
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog, Try
 from bevel_tui.records import address_names
 from bevel_tui.records.checks import CheckResult, CheckStatus, split_target
 from bevel_tui.records.shell import kubectl
@@ -40,7 +40,7 @@ class LocalResults:
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class PodFailure:
     """A failure in one cluster's pod. The same failure in other clusters has the same `key`."""
 
     key: str
@@ -70,7 +70,7 @@ def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults
     return seen_by_cluster
 
 
-def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[Question, ...]:
+def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQuestion, ...]:
     """The questions for a pod about one cluster: every host that an authoritative server knows, each port of the
     gateway once, and each certificate.
 
@@ -89,12 +89,14 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[Questi
             host_tries.append(("tcp", port))
         if endpoint.over_tls and (host, port) in here.certificates and ("tls", port) not in host_tries:
             host_tries.append(("tls", port))
-    return tuple(Question(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
+    return tuple(HostQuestion(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
 
 
-def find_troubles(asked: Sequence[Question], sight: ProbeLog, here: LocalResults) -> tuple[list[Trouble], list[str]]:
+def find_troubles(
+    asked: Sequence[HostQuestion], sight: ProbeLog, here: LocalResults
+) -> tuple[list[PodFailure], list[str]]:
     """The failures on one path, and notes about harmless differences."""
-    wrong: list[Trouble] = []
+    wrong: list[PodFailure] = []
     remarks: list[str] = []
     closed = {(port, address) for (_, port, address), state in sight.tcp.items() if state != "open"}
     for question in asked:
@@ -102,10 +104,10 @@ def find_troubles(asked: Sequence[Question], sight: ProbeLog, here: LocalResults
         expected_addresses = {normalize_address(address) for address in here.addresses.get(host, ())}
         names_inside = sight.names.get(host)
         if names_inside is None:
-            wrong.append(Trouble(f"unanswered {host}", f"{host}: the pod did not report a result"))
+            wrong.append(PodFailure(f"unanswered {host}", f"{host}: the pod did not report a result"))
             continue
         if not names_inside:
-            wrong.append(Trouble(f"name {host}", f"{host}: no address found"))
+            wrong.append(PodFailure(f"name {host}", f"{host}: no address found"))
             continue
         has_other_address = (
             not is_ip(host) and {normalize_address(address) for address in names_inside} - expected_addresses
@@ -115,7 +117,7 @@ def find_troubles(asked: Sequence[Question], sight: ProbeLog, here: LocalResults
             if of == host and state != "open":
                 opened = False
                 address_and_port = f"{address}:{port}"
-                wrong.append(Trouble(f"tcp {address_and_port}", f"{address_and_port} ({host}): {_WORDS[state]}"))
+                wrong.append(PodFailure(f"tcp {address_and_port}", f"{address_and_port} ({host}): {_WORDS[state]}"))
         for (of, port, address), served_certificate in sight.tls.items():
             expected = here.certificates.get((of, port))
             if (port, address) in closed:
@@ -126,7 +128,7 @@ def find_troubles(asked: Sequence[Question], sight: ProbeLog, here: LocalResults
                     kind, problem = "slow", "timed out during the TLS handshake"
                 elif served_certificate is None:
                     problem = "no certificate is served"
-                wrong.append(Trouble(f"{kind} {host}:{port}", f"{host}:{port} at {address}: {problem}"))
+                wrong.append(PodFailure(f"{kind} {host}:{port}", f"{host}:{port} at {address}: {problem}"))
                 opened = False
         if has_other_address and opened:
             remarks.append(
@@ -134,7 +136,7 @@ def find_troubles(asked: Sequence[Question], sight: ProbeLog, here: LocalResults
             )
         elif has_other_address:
             wrong.append(
-                Trouble(
+                PodFailure(
                     f"address {host}",
                     f"{host} resolves to {' '.join(names_inside)} in the cluster, but to {' '.join(here.addresses.get(host, ()))} on this machine",
                 )
@@ -158,7 +160,7 @@ class PodReport:
 
 def judge(
     looks: Sequence[PodReport],
-    asked: Mapping[str, Sequence[Question]],
+    asked: Mapping[str, Sequence[HostQuestion]],
     here: Mapping[str, LocalResults],
     *,
     only: str | None = None,
@@ -168,7 +170,7 @@ def judge(
 
     All results are needed to find failures of a single cluster. `only` limits the output to one cluster.
     """
-    troubles_by_path: dict[tuple[str, str], tuple[list[Trouble], list[str]]] = {}
+    troubles_by_path: dict[tuple[str, str], tuple[list[PodFailure], list[str]]] = {}
     for look in looks:
         if look.sight is not None:
             for to, cluster_questions in asked.items():
@@ -189,7 +191,7 @@ def judge(
     return [*(_judge_pod(look) for look in reported_looks), *paths]
 
 
-def may_heal(look: PodReport, asked: Mapping[str, Sequence[Question]], here: Mapping[str, LocalResults]) -> bool:
+def may_heal(look: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
     """Whether another attempt can help: the pod has a failure that this machine does not have."""
     if look.sight is None:
         return False
@@ -215,7 +217,7 @@ def _judge_pod(look: PodReport) -> CheckResult:
 def _judge_path(
     look: PodReport,
     to: str,
-    troubles_by_path: Mapping[tuple[str, str], tuple[list[Trouble], list[str]]],
+    troubles_by_path: Mapping[tuple[str, str], tuple[list[PodFailure], list[str]]],
     looks: Sequence[PodReport],
     here: LocalResults,
 ) -> CheckResult:
@@ -256,12 +258,12 @@ def _judge_path(
     )  # fmt: skip
 
 
-def _has_same_troubles(wrong: Sequence[Trouble], other: tuple[list[Trouble], list[str]] | None) -> bool:
+def _has_same_troubles(wrong: Sequence[PodFailure], other: tuple[list[PodFailure], list[str]] | None) -> bool:
     return other is not None and bool({t.key for t in wrong} & {t.key for t in other[0]})
 
 
 def _locate_failure(
-    cluster: str, to: str, wrong: Sequence[Trouble], sharing: Sequence[str], here: LocalResults
+    cluster: str, to: str, wrong: Sequence[PodFailure], sharing: Sequence[str], here: LocalResults
 ) -> Pattern:
     """The place of a failure. `sharing` are the clusters whose pods have the same one."""
     dead_here = any(trouble.key.removeprefix("tcp ") in here.dead for trouble in wrong)
@@ -272,7 +274,9 @@ def _locate_failure(
     return "inside"
 
 
-def _describe_failure(pattern: Pattern, cluster: str, to: str, wrong: Sequence[Trouble], sharing: Sequence[str]) -> str:
+def _describe_failure(
+    pattern: Pattern, cluster: str, to: str, wrong: Sequence[PodFailure], sharing: Sequence[str]
+) -> str:
     kind, _, address = wrong[0].key.partition(" ")
     # a port is closed for all names behind it, so the name of the first one would mislead
     first = f"{wrong[0].words.rpartition(': ')[2]} at {address}" if kind == "tcp" else wrong[0].words
@@ -286,7 +290,7 @@ def _describe_failure(pattern: Pattern, cluster: str, to: str, wrong: Sequence[T
     return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
-def _choose_remedy(pattern: Pattern, look: PodReport, to: str, wrong: Sequence[Trouble]) -> str:
+def _choose_remedy(pattern: Pattern, look: PodReport, to: str, wrong: Sequence[PodFailure]) -> str:
     kinds = {trouble.key.partition(" ")[0] for trouble in wrong}
     if pattern == "everywhere":
         return f"First fix the problems that prevent this machine from reaching {to}."
@@ -317,7 +321,7 @@ def _choose_remedy(pattern: Pattern, look: PodReport, to: str, wrong: Sequence[T
     return f"Allow connections from the nodes in {look.cluster} to {to}: check egress rules, security groups, and the firewall in front of {to}."
 
 
-def _choose_command(pattern: Pattern, look: PodReport, wrong: Sequence[Trouble]) -> str | None:
+def _choose_command(pattern: Pattern, look: PodReport, wrong: Sequence[PodFailure]) -> str | None:
     if pattern == "everywhere":
         return None
     if look.policies and pattern == "inside":

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog, Question
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog
 from bevel_tui.records.checks import HOST_FACT
 
 
 def describe_hosts(
-    questions: Iterable[Question],
+    questions: Iterable[HostQuestion],
     log: ProbeLog,
     ports: Mapping[str, Collection[int]],
     certificates: Mapping[tuple[str, int], str],

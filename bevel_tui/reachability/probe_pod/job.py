@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, Question
+from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HostQuestion
 from bevel_tui.records.restricted_job import restricted_job
 
 #: label of the Job and its pod; a sweep finds both by it
@@ -15,7 +15,7 @@ CONTAINER = "probe"
 START = 90.0
 
 
-def longest_duration(questions: Sequence[Question], timeout: float) -> float:
+def longest_duration(questions: Sequence[HostQuestion], timeout: float) -> float:
     """Seconds within which a started pod has asked everything, with every answer timing out."""
     longest = max((2.0 + 2.0 * timeout * max(len(q.tries), 1) for q in questions), default=0.0)
     return longest * (1 + (len(questions) - 1) // PARALLEL) if questions else 0.0
@@ -26,7 +26,7 @@ def job(
     namespace: str,
     labels: Mapping[str, str],
     image: str,
-    questions: Sequence[Question],
+    questions: Sequence[HostQuestion],
     *,
     timeout: float,
 ) -> dict[str, Any]:

@@ -43,7 +43,7 @@ SCRIPT = (
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class HostQuestion:
     """A host that a pod resolves, and the tests for each of its addresses: ``("tcp", 443)``, ``("tls", 443)``."""
 
     host: str
@@ -55,7 +55,7 @@ class Question:
         return "/".join((self.host, *(f"{kind}:{port}" for kind, port in self.tries)))
 
     @classmethod
-    def parse(cls, argument: str) -> Question:
+    def parse(cls, argument: str) -> HostQuestion:
         """Parse an argument. Raises ValueError."""
         host, *tries = argument.split("/")
         parsed_tries: list[tuple[Try, int]] = []

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, TIMED_OUT, Question, Try
+from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, TIMED_OUT, HostQuestion, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
@@ -53,9 +53,9 @@ def unhealthy_component(where: str, answer: str, complaints: Sequence[str]) -> A
     return AnswerVerdict("failed", summary, "protocol-answer", (answer[:300],))
 
 
-def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[Question]:
+def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[HostQuestion]:
     """The questions for a pod in the endpoints' own cluster."""
-    return [Question(e.host, (("tcp", e.port), *_extra_tries(e, probes))) for e in endpoints if not e.exposed]
+    return [HostQuestion(e.host, (("tcp", e.port), *_extra_tries(e, probes))) for e in endpoints if not e.exposed]
 
 
 def judge(look: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:

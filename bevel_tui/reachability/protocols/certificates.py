@@ -24,7 +24,7 @@ _DEFAULTS = (
 
 
 @dataclass(frozen=True, slots=True)
-class Certificate:
+class ServerCertificate:
     """A server's certificate. `expires` is in UTC; `fingerprint` is its SHA-256 in hex."""
 
     subject: str
@@ -50,7 +50,7 @@ class Certificate:
         )
 
 
-def read(der: bytes) -> Certificate:
+def read(der: bytes) -> ServerCertificate:
     """Describe a DER certificate. If it cannot be parsed, the description has only the fingerprint. Never raises."""
     from cryptography import x509
 
@@ -64,7 +64,7 @@ def read(der: bytes) -> Certificate:
             names += [str(address) for address in extension.get_values_for_type(x509.IPAddress)]
         except x509.ExtensionNotFound:
             pass
-        return Certificate(
+        return ServerCertificate(
             parsed.subject.rfc4514_string(),
             parsed.issuer.rfc4514_string(),
             tuple(names),
@@ -72,10 +72,10 @@ def read(der: bytes) -> Certificate:
             fingerprint,
         )
     except ValueError:
-        return Certificate("(not readable)", "(not readable)", (), None, fingerprint)
+        return ServerCertificate("(not readable)", "(not readable)", (), None, fingerprint)
 
 
-def read_pem(pem: str) -> Certificate | None:
+def read_pem(pem: str) -> ServerCertificate | None:
     """Describe the first certificate in a PEM text. None if there is none."""
     begin, end = "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
     _, begin_marker, after_marker = pem.partition(begin)
@@ -87,7 +87,7 @@ def read_pem(pem: str) -> Certificate | None:
         return None
 
 
-def days_left(certificate: Certificate, now: datetime | None = None) -> float | None:
+def days_left(certificate: ServerCertificate, now: datetime | None = None) -> float | None:
     """Days until the certificate expires; negative after that."""
     if certificate.expires is None:
         return None

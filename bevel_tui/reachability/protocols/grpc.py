@@ -27,14 +27,14 @@ _SILENT = {"12": "not implemented", "7": "not permitted", "16": "not authenticat
 
 
 @dataclass(frozen=True, slots=True)
-class Health:
+class GrpcHealth:
     """A component's answer. `serving` is None if it does not report its health; `words` is the answer as text."""
 
     serving: bool | None
     words: str
 
 
-async def health(streams: Streams, target: Target, phases: dict[str, float]) -> Health:
+async def health(streams: Streams, target: Target, phases: dict[str, float]) -> GrpcHealth:
     """Send the request and set ``phases["first-byte"]``.
 
     Raises ProbeError: `timeout`, `closed` (before any HTTP/2 data) or `answer` (no HTTP/2 or no gRPC). If the server
@@ -64,16 +64,16 @@ async def health(streams: Streams, target: Target, phases: dict[str, float]) -> 
         return _read_health(response, target, phases)
     if not connection.speaks_http2:
         raise ProbeError("closed", "the component closed the connection after the handshake", phases=phases)
-    return Health(None, "the connection was closed")
+    return GrpcHealth(None, "the connection was closed")
 
 
-def _read_health(response: GrpcResponse, target: Target, phases: dict[str, float]) -> Health:
+def _read_health(response: GrpcResponse, target: Target, phases: dict[str, float]) -> GrpcHealth:
     code = response.headers.get("grpc-status")
     if code == "0":
         status = _STATUS.get(read_number(response.message, 1), "unknown")
-        return Health(status == "serving", status)
+        return GrpcHealth(status == "serving", status)
     if code in _SILENT:
-        return Health(None, _SILENT[code])
+        return GrpcHealth(None, _SILENT[code])
     problem = response.headers.get("grpc-message") or (f"gRPC status {code}" if code else "no gRPC response")
     evidence = (*target.route, f"HTTP {response.headers.get(':status', 'none')}, grpc-status {code or 'none'}")
     raise ProbeError("answer", f"the health call failed: {problem}", evidence=evidence, phases=phases)

@@ -12,7 +12,7 @@ import ssl
 from dataclasses import dataclass, field
 
 from bevel_tui.reachability.protocols import certificates
-from bevel_tui.reachability.protocols.certificates import Certificate
+from bevel_tui.reachability.protocols.certificates import ServerCertificate
 from bevel_tui.reachability.protocols.streams import FailureKind, ProbeError, ProbeResult, Target, secured
 
 #: OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH, X509_V_ERR_CERT_HAS_EXPIRED
@@ -80,12 +80,12 @@ def context(trust: Trust | None, alpn: tuple[str, ...]) -> ssl.SSLContext:
         raise ProbeError("trust", "the CA certificate used for verification is not a PEM certificate") from error
 
 
-def served_certificate(writer: asyncio.StreamWriter) -> Certificate | None:
+def served_certificate(writer: asyncio.StreamWriter) -> ServerCertificate | None:
     der = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
     return certificates.read(der) if der else None
 
 
-def names_any_of(certificate: Certificate, hosts: tuple[str, ...]) -> bool:
+def names_any_of(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool:
     """Whether the certificate contains one of the names. A wildcard stands for one label (RFC 6125)."""
     names = {name.lower() for name in certificate.names}
     return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
@@ -126,7 +126,7 @@ async def wrong_certificate_error(
     return ProbeError(kind, problem, evidence=evidence, phases=phases)
 
 
-async def _read_certificate(target: Target, sni: str | None) -> Certificate | None:
+async def _read_certificate(target: Target, sni: str | None) -> ServerCertificate | None:
     with contextlib.suppress(ProbeError, ssl.SSLError):
         async with secured(target, certificates.unverified_context(), {}, sni=sni) as (_, writer):
             return served_certificate(writer)

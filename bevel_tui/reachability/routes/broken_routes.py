@@ -13,7 +13,7 @@ from typing import Protocol
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import normalize_address
 from bevel_tui.reachability.protocols import certificates
-from bevel_tui.reachability.protocols.certificates import Certificate
+from bevel_tui.reachability.protocols.certificates import ServerCertificate
 from bevel_tui.reachability.routes.objects import Edge, host_of, object_name, secret_of
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
@@ -201,7 +201,7 @@ class Judge:
         remedy = "The gateway has not loaded the certificate. Check the gateway's log, or restart its pods."
         return _failed_verdict("route-stale-certificate", summary, facts, remedy, f"{self._kubectl} get host -A")
 
-    def _stored_certificate(self, endpoint: Endpoint) -> Certificate | None:
+    def _stored_certificate(self, endpoint: Endpoint) -> ServerCertificate | None:
         host = self._find_host(endpoint)
         secret_key = secret_of(host) if host is not None else None
         pem = self.edge.certificates.get(secret_key) if secret_key is not None else None
@@ -262,7 +262,7 @@ ReadEdge = Callable[[], Awaitable[Edge | None]]
 UNKNOWN = CheckOutcome("ok", "")
 
 
-class Ask(Protocol):
+class SharedCheck(Protocol):
     """Runs a check once for all callers."""
 
     async def __call__(
@@ -278,7 +278,7 @@ class ObjectChecks:
     """
 
     read: ReadEdge | None
-    ask: Ask
+    ask: SharedCheck
     addresses: tuple[str, ...]
     kubectl: str
 

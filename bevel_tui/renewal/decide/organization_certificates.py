@@ -10,7 +10,12 @@ from typing import cast
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.renewal.renewal_records import Identities, Identity, RenewalModule, parse_certificate
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    EnrolledIdentity,
+    Identities,
+    RenewalModule,
+    parse_certificate,
+)
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Object, get_pod_spec
@@ -40,13 +45,13 @@ class OrganizationCertificates:
     ca_renewed: bool = False
     #: whether the CA's certificate is due
     ca_due: bool = False
-    due: tuple[Identity, ...] = ()
+    due: tuple[EnrolledIdentity, ...] = ()
     #: identities that cannot be renewed, each with the reason
-    left: tuple[tuple[Identity, str], ...] = ()
+    left: tuple[tuple[EnrolledIdentity, str], ...] = ()
     #: new certificates by Secret and key
     new: dict[tuple[str, str], bytes] = field(default_factory=dict)
 
-    def report(self, state: State, one: Identity, text: str = "") -> Renewal:
+    def report(self, state: State, one: EnrolledIdentity, text: str = "") -> Renewal:
         """Report the state of an identity."""
         ends = min(read_expiry(self.new.get((entry.secret, entry.certificate)) or entry.pem) for entry in one.held)
         return Renewal(

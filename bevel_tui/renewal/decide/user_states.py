@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     REVOCATIONS,
     REVOKED,
     REVOKING,
-    Identity,
+    EnrolledIdentity,
 )
 from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
 from bevel_tui.platforms.names_and_ports import releases
@@ -57,7 +57,7 @@ def is_published(org: OrganizationCertificates, record: RevocationRecord) -> boo
     return record.channels in (None, set(org.own.changeable_channels(org.network, org.organization)))
 
 
-def find_users(org: OrganizationCertificates) -> dict[str, Identity]:
+def find_users(org: OrganizationCertificates) -> dict[str, EnrolledIdentity]:
     """The users in the Secrets that a preset has enrolled, by name. An adopted organization has none."""
     users = org.known.of("user") if org.organization.state == "new" else ()
     return {user.name: user for user in users if user.enrolment == org.own.name_user(user.name, org.namespace)}
@@ -88,7 +88,7 @@ def list_deviations(org: OrganizationCertificates) -> dict[str, str]:
     return deviations
 
 
-def list_own_identities(org: OrganizationCertificates) -> list[Identity]:
+def list_own_identities(org: OrganizationCertificates) -> list[EnrolledIdentity]:
     """The identities of the preset. Removed nodes and users can still have Secrets."""
     names = {*org.own.list_users(org.organization), *(one.name for one in releases(org.network, org.organization))}
     return [one for one in org.known.all if one.name in names or one.role == "administrator"]

@@ -12,7 +12,7 @@ from typing import Any, Literal
 
 from bevel_tui.records.objects import MutableObject, get_metadata
 from bevel_tui.sandbox.apiserver import fieldset, structure
-from bevel_tui.sandbox.apiserver.errors import Refusal, apply_conflict, bad_request
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, apply_conflict, bad_request
 from bevel_tui.sandbox.apiserver.fieldset import FieldSet, Path
 from bevel_tui.sandbox.apiserver.schema import Type
 from bevel_tui.sandbox.clock import timestamp
@@ -61,14 +61,14 @@ class Writer:
 
 
 @dataclass(slots=True)
-class Entry:
+class ManagedFields:
     """The fields of one manager, and the time of its last change."""
 
     fields: FieldSet
     time: str
 
 
-Managers = dict[Writer, Entry]
+Managers = dict[Writer, ManagedFields]
 
 
 def managers_of(obj: MutableObject | None) -> Managers:
@@ -77,7 +77,7 @@ def managers_of(obj: MutableObject | None) -> Managers:
     for item in get_metadata(obj or {}).get("managedFields") or ():
         try:
             writer = Writer(item["manager"], item["operation"], item["apiVersion"], item.get("subresource", ""))
-            managers[writer] = Entry(fieldset.decode(item.get("fieldsV1") or {}), item.get("time") or "")
+            managers[writer] = ManagedFields(fieldset.decode(item.get("fieldsV1") or {}), item.get("time") or "")
         except (KeyError, TypeError, ValueError) as error:
             raise ValueError(f"metadata.managedFields is malformed: {error}") from None
     return managers
@@ -144,11 +144,11 @@ def update_ownership(
     if lost_fields:
         for manager, entry in list(managers.items()):
             if manager != writer and entry.fields & lost_fields:
-                managers[manager] = Entry(entry.fields - lost_fields, entry.time)
+                managers[manager] = ManagedFields(entry.fields - lost_fields, entry.time)
         writer_entry = managers.get(writer)
         fields = ((writer_entry.fields if writer_entry else set()) | changed_fields) - removed_fields
         if writer_entry is None or fields != writer_entry.fields:
-            managers[writer] = Entry(fields, timestamp())
+            managers[writer] = ManagedFields(fields, timestamp())
     return with_managers(new, {w: e for w, e in managers.items() if e.fields})
 
 
@@ -171,7 +171,7 @@ def apply(
     if live is not None and not managers:
         # an object without managers: its fields get the manager "before-first-apply"
         everything = set(ownable_fields(live, type_, reset))
-        managers[Writer("before-first-apply", "Update", writer.api_version)] = Entry(everything, timestamp())
+        managers[Writer("before-first-apply", "Update", writer.api_version)] = ManagedFields(everything, timestamp())
     applied_fields = set(ownable_fields(config, type_))
     base: MutableObject = live or {"apiVersion": config["apiVersion"], "kind": config["kind"], "metadata": {}}
     merged = fieldset.merge(base, _without_nulls(config), type_)
@@ -197,9 +197,9 @@ def apply(
     for manager, entry in other_managers.items():
         fields = entry.fields - lost_fields
         if fields:
-            final[manager] = Entry(fields, entry.time)
+            final[manager] = ManagedFields(fields, entry.time)
     # the time changes only if the object changes; a new owner of unchanged fields gets no time
-    final[writer] = Entry(
+    final[writer] = ManagedFields(
         applied_fields, timestamp() if changed_fields or removed_fields else own_entry.time if own_entry else ""
     )
     return with_managers(result, {w: e for w, e in final.items() if e.fields})
@@ -221,7 +221,7 @@ def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool)
     object_description = (
         f"({meta.get('namespace', '')}/{meta.get('name', '')}; {group}/{version}, Kind={config.get('kind')})"
     )
-    raise Refusal(500, f"failed to create typed patch object {object_description}: {error_list}", reason="")
+    raise ApiRefusal(500, f"failed to create typed patch object {object_description}: {error_list}", reason="")
 
 
 def same_but_for_times(left: MutableObject, right: MutableObject) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 from aiohttp import web
 
 from bevel_tui.sandbox.apiserver import protobuf, structure
-from bevel_tui.sandbox.apiserver.errors import Refusal, bad_request, unsupported_media_type
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request, unsupported_media_type
 
 #: bytes (the real server's limit)
 LIMIT = 3 * 1024 * 1024
@@ -31,7 +31,7 @@ class Body:
         async for chunk in request.content.iter_any():
             data += chunk
             if len(data) > LIMIT:
-                raise Refusal(413, f"Request entity too large: limit is {LIMIT}")
+                raise ApiRefusal(413, f"Request entity too large: limit is {LIMIT}")
         if not data:
             if optional:
                 return cls(None, [])

@@ -9,7 +9,7 @@ from typing import Any
 from bevel_tui.records.objects import MutableObject, get_status
 from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable, from_discovery
-from bevel_tui.sandbox.apiserver.store import Event, Store
+from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 from bevel_tui.sandbox.clock import timestamp
 
 RESOURCE = "customresourcedefinitions.apiextensions.k8s.io"
@@ -25,7 +25,7 @@ class Definitions:
         self._kinds = kinds
         store.listeners.append(self._handle_change)
 
-    def _handle_change(self, resource: str, event: Event) -> None:
+    def _handle_change(self, resource: str, event: StoreEvent) -> None:
         if resource != RESOURCE:
             return
         name = event.obj["metadata"]["name"]

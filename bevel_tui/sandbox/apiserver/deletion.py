@@ -15,7 +15,7 @@ from bevel_tui.records.objects import MutableObject, get_spec, get_status
 from bevel_tui.sandbox.apiserver.crds import build_condition
 from bevel_tui.sandbox.apiserver.errors import conflict, not_found
 from bevel_tui.sandbox.apiserver.kinds import Kind
-from bevel_tui.sandbox.apiserver.store import Event
+from bevel_tui.sandbox.apiserver.store import StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api
 from bevel_tui.sandbox.apiserver.volume_claims import FINALIZERS, in_use
 from bevel_tui.sandbox.clock import moment
@@ -111,7 +111,7 @@ class Lifecycle:
 
     # ------------------------------------------------------------ controllers
 
-    def _handle_change(self, resource: str, event: Event) -> None:
+    def _handle_change(self, resource: str, event: StoreEvent) -> None:
         """Schedule the controllers' work for a change in the store."""
         meta = event.obj["metadata"]
         uid = meta["uid"]

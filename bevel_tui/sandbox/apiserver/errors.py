@@ -31,7 +31,7 @@ class Cause(NamedTuple):
     field: str
 
 
-class Refusal(Exception):  # noqa: N818 - it is an answer, not a defect
+class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
     """An answer other than success. `details` are metav1.StatusDetails."""
 
     def __init__(
@@ -82,26 +82,26 @@ def _build_details(plural: str, group: str, name: str) -> dict[str, Any]:
     return details
 
 
-def not_found(plural: str, group: str, name: str) -> Refusal:
-    return Refusal(
+def not_found(plural: str, group: str, name: str) -> ApiRefusal:
+    return ApiRefusal(
         404, f'{resource_name(plural, group)} "{name}" not found', details=_build_details(plural, group, name)
     )
 
 
-class NoSuchPath(Refusal):
+class NoSuchPath(ApiRefusal):
     """No handler exists for the path. The answer is Go's plain text instead of a Status."""
 
     def __init__(self) -> None:
         super().__init__(404, "404 page not found")
 
 
-def no_such_path() -> Refusal:
-    return Refusal(404, "the server could not find the requested resource", details={})
+def no_such_path() -> ApiRefusal:
+    return ApiRefusal(404, "the server could not find the requested resource", details={})
 
 
-def already_exists(plural: str, group: str, name: str, *, going: bool = False) -> Refusal:
+def already_exists(plural: str, group: str, name: str, *, going: bool = False) -> ApiRefusal:
     """The refusal of a create request. `going`: the existing object is being deleted."""
-    return Refusal(
+    return ApiRefusal(
         409,
         f'{"object is being deleted: " if going else ""}{resource_name(plural, group)} "{name}" already exists',
         reason="AlreadyExists",
@@ -109,50 +109,52 @@ def already_exists(plural: str, group: str, name: str, *, going: bool = False) -
     )
 
 
-def conflict(plural: str, group: str, name: str, why: str | None = None) -> Refusal:
+def conflict(plural: str, group: str, name: str, why: str | None = None) -> ApiRefusal:
     why = why or "the object has been modified; please apply your changes to the latest version and try again"
-    return Refusal(
+    return ApiRefusal(
         409,
         f'Operation cannot be fulfilled on {resource_name(plural, group)} "{name}": {why}',
         details=_build_details(plural, group, name),
     )
 
 
-def forbidden(plural: str, group: str, name: str, why: str, causes: Sequence[Cause] = ()) -> Refusal:
+def forbidden(plural: str, group: str, name: str, why: str, causes: Sequence[Cause] = ()) -> ApiRefusal:
     object_label = f'{resource_name(plural, group)} "{name}"' if name else resource_name(plural, group)
     details = _build_details(plural, group, name)
     if causes:
         details["causes"] = [_build_cause(cause) for cause in causes]
-    return Refusal(403, f"{object_label} is forbidden: {why}", details=details)
+    return ApiRefusal(403, f"{object_label} is forbidden: {why}", details=details)
 
 
-def invalid(kind: str, group: str, name: str, causes: Sequence[Cause]) -> Refusal:
+def invalid(kind: str, group: str, name: str, causes: Sequence[Cause]) -> ApiRefusal:
     texts = list(dict.fromkeys(f"{cause.field}: {cause.message}" for cause in causes))
     cause_list = texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"
     details: dict[str, Any] = _build_details(kind, group, name) if kind else {"group": group}
     details["causes"] = [_build_cause(cause) for cause in causes]
-    return Refusal(422, f'{resource_name(kind, group)} "{name}" is invalid: {cause_list}', details=details)
+    return ApiRefusal(422, f'{resource_name(kind, group)} "{name}" is invalid: {cause_list}', details=details)
 
 
-def bad_request(message: str) -> Refusal:
-    return Refusal(400, message)
+def bad_request(message: str) -> ApiRefusal:
+    return ApiRefusal(400, message)
 
 
-def expired(message: str, goes_on: str = "") -> Refusal:
+def expired(message: str, goes_on: str = "") -> ApiRefusal:
     """The refusal of an expired continue token. `goes_on` is a token for the rest of the list in its current state."""
-    return Refusal(410, message, meta={"continue": goes_on} if goes_on else None)
+    return ApiRefusal(410, message, meta={"continue": goes_on} if goes_on else None)
 
 
-def method_not_allowed() -> Refusal:
-    return Refusal(405, "the server does not allow this method on the requested resource", details={})
+def method_not_allowed() -> ApiRefusal:
+    return ApiRefusal(405, "the server does not allow this method on the requested resource", details={})
 
 
-def unsupported_media_type(accepted: Sequence[str]) -> Refusal:
+def unsupported_media_type(accepted: Sequence[str]) -> ApiRefusal:
     type_list = ", ".join(accepted)
-    return Refusal(415, f"the body of the request was in an unknown format - accepted media types include: {type_list}")
+    return ApiRefusal(
+        415, f"the body of the request was in an unknown format - accepted media types include: {type_list}"
+    )
 
 
-def apply_conflict(conflicts: Sequence[tuple[str, str]]) -> Refusal:
+def apply_conflict(conflicts: Sequence[tuple[str, str]]) -> ApiRefusal:
     """The refusal of an apply. `conflicts`: ``(manager as shown, field path)`` pairs, e.g. ``('"kubectl" using
     apps/v1', '.spec.replicas')``."""
     number = len(conflicts)
@@ -171,7 +173,7 @@ def apply_conflict(conflicts: Sequence[tuple[str, str]]) -> Refusal:
         {"reason": "FieldManagerConflict", "message": f"conflict with {manager}", "field": path}
         for manager, path in sorted(conflicts)
     ]
-    return Refusal(409, message, details={"causes": causes})
+    return ApiRefusal(409, message, details={"causes": causes})
 
 
 def _build_cause(cause: Cause) -> dict[str, str]:

@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any
 from aiohttp import web
 
 from bevel_tui.sandbox.apiserver import discovery, openapi, pod_logs
-from bevel_tui.sandbox.apiserver.errors import NoSuchPath, Refusal, method_not_allowed, no_such_path
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, NoSuchPath, method_not_allowed, no_such_path
 from bevel_tui.sandbox.apiserver.rbac import Attributes, User
-from bevel_tui.sandbox.apiserver.resources import Resources
+from bevel_tui.sandbox.apiserver.resources import ResourceHandler
 from bevel_tui.sandbox.apiserver.store import dumps
 from bevel_tui.sandbox.apiserver.targets import parse_path, verb_of
 
@@ -30,26 +30,26 @@ class Handler:
 
     def __init__(self, cluster: ClusterState) -> None:
         self._cluster = cluster
-        self._resources = Resources(cluster)
+        self._resources = ResourceHandler(cluster)
         self._openapi = openapi.OpenApi(cluster.kinds)
         self._discovery: dict[tuple[int, str, str], bytes] = {}
 
     async def __call__(self, request: web.BaseRequest) -> web.StreamResponse:
         try:
             return await self._answer(request)
-        except Refusal as refusal:
+        except ApiRefusal as refusal:
             return _refusal_response(refusal)
         except (ConnectionError, TimeoutError):
             raise
         except Exception as error:
             log.exception("%s %s", request.method, request.path)
             return _refusal_response(
-                Refusal(500, f"an error in the simulated API server: {type(error).__name__}: {error}")
+                ApiRefusal(500, f"an error in the simulated API server: {type(error).__name__}: {error}")
             )
 
     async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:
         if "Origin" in request.headers or (request.url.host or "") not in self._cluster.names:
-            raise Refusal(403, "this server answers local Kubernetes clients only")
+            raise ApiRefusal(403, "this server answers local Kubernetes clients only")
         for fault in self._cluster.faults:
             answer = fault(request)
             if inspect.isawaitable(answer):
@@ -164,7 +164,7 @@ def _json_response(document: Any) -> web.Response:
     return web.Response(body=dumps(document), headers={"Content-Type": "application/json"})
 
 
-def _refusal_response(refusal: Refusal) -> web.Response:
+def _refusal_response(refusal: ApiRefusal) -> web.Response:
     if isinstance(refusal, NoSuchPath):
         return web.Response(text=refusal.message + "\n", status=refusal.code)
     headers = {"Content-Type": "application/json", "Cache-Control": "no-cache, private", **refusal.headers}

@@ -7,8 +7,8 @@ from typing import Any
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import SYSTEM
-from bevel_tui.sandbox.apiserver.errors import Refusal
-from bevel_tui.sandbox.apiserver.store import Event
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.apiserver.store import StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api, Write
 
 _NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
@@ -101,7 +101,7 @@ class Bootstrap:
         obj: Any = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": meta, **body}
         try:
             created_object = self._api.create(kind, namespace, obj, self._write)
-        except Refusal:
+        except ApiRefusal:
             return  # the namespace is going
         if local:
             conditions = [
@@ -115,7 +115,7 @@ class Bootstrap:
             ]
             self._api.store.put(resource, {**created_object, "status": {"conditions": conditions}})
 
-    def _handle_change(self, resource: str, event: Event) -> None:
+    def _handle_change(self, resource: str, event: StoreEvent) -> None:
         meta = event.obj["metadata"]
         if resource == "namespaces" and event.change == "ADDED":
             asyncio.get_running_loop().call_soon(self._fill_namespace, meta["name"])

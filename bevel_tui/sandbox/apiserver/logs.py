@@ -57,7 +57,7 @@ class Log:
             await change_event.wait()
 
 
-class Logs:
+class LogStore:
     """All logs of a cluster by ``(namespace, pod, container)``, including those of the previous run."""
 
     def __init__(self) -> None:

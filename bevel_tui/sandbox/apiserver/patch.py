@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.sandbox.apiserver.errors import Refusal, bad_request
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
 from bevel_tui.sandbox.apiserver.store import copy_tree
 
@@ -41,7 +41,9 @@ def json_patch(target: Any, operations: Any) -> Any:
             document = _apply_operation(document, operation)
         except (KeyError, IndexError, ValueError, TypeError):
             # the real server names neither the operation nor the reason
-            raise Refusal(422, "the server rejected our request due to an error in our request", details={}) from None
+            raise ApiRefusal(
+                422, "the server rejected our request due to an error in our request", details={}
+            ) from None
     return document
 
 

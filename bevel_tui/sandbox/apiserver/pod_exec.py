@@ -18,7 +18,7 @@ from aiohttp import web
 
 from bevel_tui.kube import port_forward
 from bevel_tui.records.objects import get_spec, get_status
-from bevel_tui.sandbox.apiserver.errors import Refusal, bad_request
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
 
 if TYPE_CHECKING:
@@ -100,7 +100,7 @@ async def forward_pod_port(cluster: ClusterState, request: web.BaseRequest, pod:
     port = request.query.get("ports", "")
     if cluster.connect_pod is None or not re.fullmatch(r"[0-9]{1,4}", port):
         message = "portforward is not possible: this cluster is simulated and runs no containers"
-        raise Refusal(501, message, reason="NotImplemented")
+        raise ApiRefusal(501, message, reason="NotImplemented")
     socket = web.WebSocketResponse(protocols=port_forward.PROTOCOLS)
     await socket.prepare(request)
     for channel in (port_forward.DATA, port_forward.ERROR):
@@ -121,9 +121,9 @@ async def _send(socket: web.WebSocketResponse, channel: int, data: bytes) -> Non
         await socket.send_bytes(bytes((channel,)) + data)
 
 
-def _no_containers() -> Refusal:
+def _no_containers() -> ApiRefusal:
     message = "exec is not possible: this cluster is simulated and runs no containers"
-    return Refusal(501, message, reason="NotImplemented")
+    return ApiRefusal(501, message, reason="NotImplemented")
 
 
 def _build_exit_status(code: int) -> bytes:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from aiohttp import web
 
 from bevel_tui.records.objects import get_spec, get_status
-from bevel_tui.sandbox.apiserver.errors import Refusal, bad_request, method_not_allowed, no_such_path, not_found
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request, method_not_allowed, no_such_path, not_found
 from bevel_tui.sandbox.apiserver.logs import Log, send_log
 
 if TYPE_CHECKING:
@@ -76,7 +76,7 @@ async def write_log(cluster: ClusterState, request: web.BaseRequest, parts: list
         raise not_found("pods", "", pod)
     text = (await request.content.read()).decode(errors="replace")
     if not text and request.query.get("end") is None and request.method == "POST":
-        raise Refusal(400, "there is nothing to append")
+        raise ApiRefusal(400, "there is nothing to append")
     if request.method == "PUT":
         cluster.logs.restart(namespace, pod, container)
     if text:

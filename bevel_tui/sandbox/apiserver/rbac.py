@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, get_spec
-from bevel_tui.sandbox.apiserver.errors import Cause, Refusal, forbidden, invalid
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, forbidden, invalid
 from bevel_tui.sandbox.apiserver.store import Store
 
 #: its members may do everything, independent of roles
@@ -43,7 +43,7 @@ class Attributes:
     path: str = ""
 
 
-class Access:
+class AccessControl:
     """The users of one cluster and their permissions."""
 
     def __init__(self, store: Store) -> None:
@@ -63,7 +63,7 @@ class Access:
         scheme, _, token = (header or "").partition(" ")
         user = self._by_token.get(token.strip()) if scheme.lower() == "bearer" else None
         if user is None:
-            raise Refusal(401, "Unauthorized")
+            raise ApiRefusal(401, "Unauthorized")
         return user
 
     def impersonate(self, user: User, name: str, groups: list[str]) -> User:
@@ -78,7 +78,9 @@ class Access:
         if self.allowed(user, wanted):
             return
         if wanted.path:
-            raise Refusal(403, f'forbidden: User "{user.name}" cannot {wanted.verb} path "{wanted.path}"', details={})
+            raise ApiRefusal(
+                403, f'forbidden: User "{user.name}" cannot {wanted.verb} path "{wanted.path}"', details={}
+            )
         resource_label = f"{wanted.resource}/{wanted.subresource}" if wanted.subresource else wanted.resource
         scope = f' in the namespace "{wanted.namespace}"' if wanted.namespace else " at the cluster scope"
         refusal_reason = (
@@ -91,7 +93,7 @@ class Access:
             details["name"] = wanted.name
         if wanted.group:
             details["group"] = wanted.group
-        raise Refusal(403, f"{subject} is forbidden: {refusal_reason}", details=details)
+        raise ApiRefusal(403, f"{subject} is forbidden: {refusal_reason}", details=details)
 
     def allowed(self, user: User, wanted: Attributes) -> bool:
         """Whether the user has the permission."""
@@ -215,7 +217,7 @@ def _rule_covers(rule: Mapping[str, Any], attributes: Attributes) -> bool:
 # ---------------------------------------------------------------- reviews
 
 
-def answer_review(access: Access, user: User, kind: str, body: Any, namespace: str | None) -> MutableObject:
+def answer_review(access: AccessControl, user: User, kind: str, body: Any, namespace: str | None) -> MutableObject:
     """The answer to a POST of an access review or a SelfSubjectReview. Raises Refusal(422)."""
     obj: MutableObject = dict(body) if isinstance(body, dict) else {}
     spec = get_spec(obj)

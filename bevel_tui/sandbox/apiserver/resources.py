@@ -11,9 +11,9 @@ from bevel_tui.sandbox.apiserver import patch, rbac, scale, selectors, structure
 from bevel_tui.sandbox.apiserver.bodies import Body
 from bevel_tui.sandbox.apiserver.deletion import bind_pod, evict_pod
 from bevel_tui.sandbox.apiserver.errors import (
+    ApiRefusal,
     Cause,
     NoSuchPath,
-    Refusal,
     bad_request,
     expired,
     invalid,
@@ -25,7 +25,7 @@ from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.pod_exec import forward_pod_port, pod_exec
 from bevel_tui.sandbox.apiserver.pod_logs import pod_log
 from bevel_tui.sandbox.apiserver.store import dumps
-from bevel_tui.sandbox.apiserver.targets import Target
+from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Write
 from bevel_tui.sandbox.apiserver.watch import Stream, parse_version, too_large
 
@@ -56,14 +56,16 @@ _PATCHES = ("application/json-patch+json", "application/merge-patch+json", "appl
 _STRATEGIC = "application/strategic-merge-patch+json"
 
 
-class Resources:
+class ResourceHandler:
     """Answers the requests for resources of one cluster."""
 
     def __init__(self, cluster: ClusterState) -> None:
         self._cluster = cluster
         self._api = cluster.api
 
-    async def answer(self, request: web.BaseRequest, target: Target, verb: str, user: rbac.User) -> web.StreamResponse:
+    async def answer(
+        self, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
+    ) -> web.StreamResponse:
         """Answer a request. Raises Refusal."""
         kind = self._cluster.kinds.at(target.group, target.version, target.plural)
         if kind is None and target.version not in self._cluster.kinds.group_versions().get(target.group, ()):
@@ -114,12 +116,12 @@ class Resources:
 
     # ------------------------------------------------------------ reading
 
-    def _build_predicate(self, kind: Kind, query: Any, target: Target) -> selectors.Predicate | None:
+    def _build_predicate(self, kind: Kind, query: Any, target: RequestTarget) -> selectors.Predicate | None:
         label_predicate = selectors.parse_labels(query["labelSelector"]) if query.get("labelSelector") else None
         fields = query.get("fieldSelector")
         return selectors.combine(label_predicate, selectors.parse_fields(fields, kind) if fields else None)
 
-    def _answer_list(self, request: web.BaseRequest, kind: Kind, target: Target) -> web.Response:
+    def _answer_list(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.Response:
         query = request.query
         matches = self._build_predicate(kind, query, target)
         store = self._cluster.store
@@ -168,7 +170,7 @@ class Resources:
             {"kind": kind.list_kind, "apiVersion": kind.api_version, "metadata": meta, "items": items}
         )
 
-    async def _answer_watch(self, request: web.BaseRequest, kind: Kind, target: Target) -> web.StreamResponse:
+    async def _answer_watch(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.StreamResponse:
         accept = request.headers.get("Accept", "")
         include = request.query.get("includeObject") or "Metadata"
 
@@ -213,7 +215,7 @@ class Resources:
         )
 
     async def _answer_patch(
-        self, request: web.BaseRequest, kind: Kind, target: Target, user: rbac.User
+        self, request: web.BaseRequest, kind: Kind, target: RequestTarget, user: rbac.User
     ) -> web.Response:
         media = request.content_type
         accepted = _PATCHES[:3] if kind.custom else (*_PATCHES[:2], _STRATEGIC, *_PATCHES[2:])
@@ -231,7 +233,7 @@ class Resources:
             obj, created = self._api.apply(kind, target.namespace, name, body.value, write, force=force)
             return self._object_response(request, kind, obj, 201 if created else 200, write)
         if request.query.get("force"):
-            raise Refusal(422, 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch')  # fmt: skip
+            raise ApiRefusal(422, 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch')  # fmt: skip
 
         def change(live: MutableObject) -> Any:
             if media == "application/json-patch+json":
@@ -263,7 +265,7 @@ class Resources:
             raise invalid("DeleteOptions", "meta.k8s.io", "", [cause])
         return options
 
-    async def _delete_collection(self, request: web.BaseRequest, kind: Kind, target: Target) -> web.Response:
+    async def _delete_collection(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.Response:
         options = await self._read_delete_options(request)
         matches = self._build_predicate(kind, request.query, target)
         matching_objects = [
@@ -287,7 +289,7 @@ class Resources:
     # ------------------------------------------------------------ subresources
 
     async def _answer_subresource(
-        self, request: web.BaseRequest, kind: Kind, target: Target, verb: str, user: rbac.User
+        self, request: web.BaseRequest, kind: Kind, target: RequestTarget, verb: str, user: rbac.User
     ) -> web.StreamResponse:
         name, namespace, sub = target.name or "", target.namespace, target.subresource
         if kind.resource == "pods" and sub == "binding" and verb == "create":
@@ -325,7 +327,7 @@ class Resources:
         )
 
     async def _answer_scale(
-        self, request: web.BaseRequest, kind: Kind, target: Target, verb: str, user: rbac.User
+        self, request: web.BaseRequest, kind: Kind, target: RequestTarget, verb: str, user: rbac.User
     ) -> web.Response:
         name = target.name or ""
         live = self._api.get(kind, target.namespace, name)
@@ -391,5 +393,5 @@ def _success_status(kind: Kind, obj: MutableObject) -> MutableObject:
 def _is_dry_run(query: Any) -> bool:
     value = query.get("dryRun")
     if value not in {None, "", "All"}:
-        raise Refusal(422, f'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: "{value}": supported values: "All"')  # fmt: skip
+        raise ApiRefusal(422, f'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: "{value}": supported values: "All"')  # fmt: skip
     return bool(value)

@@ -17,12 +17,12 @@ from bevel_tui.sandbox.apiserver.crds import Definitions
 from bevel_tui.sandbox.apiserver.deletion import Lifecycle
 from bevel_tui.sandbox.apiserver.initial_objects import Bootstrap
 from bevel_tui.sandbox.apiserver.kinds import KindTable
-from bevel_tui.sandbox.apiserver.logs import Logs
-from bevel_tui.sandbox.apiserver.rbac import AUTHENTICATED, MASTERS, Access, User
-from bevel_tui.sandbox.apiserver.store import Event, Store
+from bevel_tui.sandbox.apiserver.logs import LogStore
+from bevel_tui.sandbox.apiserver.rbac import AUTHENTICATED, MASTERS, AccessControl, User
+from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api
 from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
-from bevel_tui.sandbox.server_certificates import Authority
+from bevel_tui.sandbox.server_certificates import CertificateAuthority
 
 if TYPE_CHECKING:
     from bevel_tui.sandbox.apiserver.command_result import Ended
@@ -44,8 +44,8 @@ class ClusterState:
         self.kinds = KindTable()
         self.api = Api(self.store, self.kinds)
         self.lifecycle = Lifecycle(self.api)
-        self.access = Access(self.store)
-        self.logs = Logs()
+        self.access = AccessControl(self.store)
+        self.logs = LogStore()
         self.volumes = VolumeFiles()
         self.counts = Counts()
         self.faults: list[Fault] = []
@@ -53,7 +53,7 @@ class ClusterState:
         self.commands: Callable[[str, str, str, Sequence[str]], Awaitable[Ended]] | None = None
         #: connects to a pod's port (namespace, pod, port); None if no simulator runs containers
         self.connect_pod: Callable[[str, str, int], socket.socket | None] | None = None
-        self.authority = Authority(f"bevel-tui simulated cluster {name}")
+        self.authority = CertificateAuthority(f"bevel-tui simulated cluster {name}")
         self.admin = self.access.add(User("kubernetes-admin", (MASTERS, AUTHENTICATED)))
         self.simulator = self.access.add(User("bevel-tui-simulator", (MASTERS, AUTHENTICATED)))
         self.host = ""
@@ -95,7 +95,7 @@ class ClusterState:
         """Add a user, whose permissions come from the cluster's RBAC objects."""
         return self.access.add(User(name, (*groups, AUTHENTICATED)))
 
-    def _pod_gone(self, resource: str, event: Event) -> None:
+    def _pod_gone(self, resource: str, event: StoreEvent) -> None:
         if resource != "pods":
             return
         meta = event.obj["metadata"]

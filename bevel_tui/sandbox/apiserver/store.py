@@ -19,7 +19,7 @@ from bevel_tui.records.objects import MutableObject, get_metadata
 Change = Literal["ADDED", "MODIFIED", "DELETED"]
 
 
-class Event(NamedTuple):
+class StoreEvent(NamedTuple):
     """A change. `old` is the object before it (None for ADDED). For DELETED, `obj` is the last state."""
 
     version: int
@@ -28,7 +28,7 @@ class Event(NamedTuple):
     old: MutableObject | None
 
 
-class Watcher:
+class StoreWatcher:
     """Receives the events of one resource. `events` grows until `take` empties it. `ready` waits for events."""
 
     #: maximum number of pending events; the watch of a slower reader ends, as in the real watch cache
@@ -36,11 +36,11 @@ class Watcher:
 
     def __init__(self, namespace: str | None) -> None:
         self.namespace = namespace
-        self.events: list[Event] = []
+        self.events: list[StoreEvent] = []
         self.closed = False
         self._ready = asyncio.Event()
 
-    def feed(self, event: Event) -> None:
+    def feed(self, event: StoreEvent) -> None:
         if self.namespace is None or event.obj["metadata"].get("namespace") == self.namespace:
             self.events.append(event)
             if len(self.events) > self.LIMIT:
@@ -56,20 +56,20 @@ class Watcher:
         """Wait until events are available or the watch is closed."""
         await self._ready.wait()
 
-    def take(self) -> list[Event]:
+    def take(self) -> list[StoreEvent]:
         taken_events, self.events = self.events, []
         if not self.closed:
             self._ready.clear()
         return taken_events
 
 
-class Collection:
+class ObjectCollection:
     """All objects of one resource."""
 
     def __init__(self, history: int) -> None:
         self.objects: dict[str, dict[str, MutableObject]] = {}
-        self.events: deque[Event] = deque(maxlen=history)
-        self.watchers: set[Watcher] = set()
+        self.events: deque[StoreEvent] = deque(maxlen=history)
+        self.watchers: set[StoreWatcher] = set()
         #: version of the newest event that is no longer in the history
         self.horizon = 0
 
@@ -92,17 +92,17 @@ class Store:
     def __init__(self, history: int = 1000) -> None:
         self.version = 1
         self.history = history
-        self._collections: dict[str, Collection] = {}
+        self._collections: dict[str, ObjectCollection] = {}
         #: owner uid -> keys of the objects that name it as owner
         self._dependents: dict[str, set[tuple[str, str, str]]] = {}
         self._by_uid: dict[str, tuple[str, str, str]] = {}
         #: called after every change; must not change the store itself, but may schedule a change
         self.listeners: list[Any] = []
 
-    def collection(self, resource: str) -> Collection:
+    def collection(self, resource: str) -> ObjectCollection:
         collection = self._collections.get(resource)
         if collection is None:
-            collection = self._collections[resource] = Collection(self.history)
+            collection = self._collections[resource] = ObjectCollection(self.history)
             collection.horizon = 0
         return collection
 
@@ -135,7 +135,9 @@ class Store:
         self._by_uid[meta["uid"]] = key
         if old is None or _owner_uids(old) != _owner_uids(obj):
             self._index_owners(key, old, obj)
-        self._publish_event(resource, collection, Event(self.version, "ADDED" if old is None else "MODIFIED", obj, old))
+        self._publish_event(
+            resource, collection, StoreEvent(self.version, "ADDED" if old is None else "MODIFIED", obj, old)
+        )
         return obj
 
     def remove(self, resource: str, namespace: str | None, name: str) -> MutableObject | None:
@@ -151,19 +153,19 @@ class Store:
         last = {**old, "metadata": {**old["metadata"], "resourceVersion": str(self.version)}}
         self._by_uid.pop(old["metadata"]["uid"], None)
         self._index_owners((resource, namespace or "", name), old, None)
-        self._publish_event(resource, collection, Event(self.version, "DELETED", last, old))
+        self._publish_event(resource, collection, StoreEvent(self.version, "DELETED", last, old))
         return last
 
-    def watch(self, resource: str, namespace: str | None) -> Watcher:
+    def watch(self, resource: str, namespace: str | None) -> StoreWatcher:
         """Start to receive events from now on. End with `unwatch`."""
-        watcher = Watcher(namespace)
+        watcher = StoreWatcher(namespace)
         self.collection(resource).watchers.add(watcher)
         return watcher
 
-    def unwatch(self, resource: str, watcher: Watcher) -> None:
+    def unwatch(self, resource: str, watcher: StoreWatcher) -> None:
         self.collection(resource).watchers.discard(watcher)
 
-    def since(self, resource: str, version: int) -> list[Event] | None:
+    def since(self, resource: str, version: int) -> list[StoreEvent] | None:
         """The events after `version`. None if the history no longer has all of them."""
         collection = self.collection(resource)
         if version < collection.horizon:
@@ -186,7 +188,7 @@ class Store:
             collection.events.clear()
             collection.horizon = self.version
 
-    def _publish_event(self, resource: str, collection: Collection, event: Event) -> None:
+    def _publish_event(self, resource: str, collection: ObjectCollection, event: StoreEvent) -> None:
         if len(collection.events) == collection.events.maxlen and collection.events:
             collection.horizon = collection.events[0].version
         collection.events.append(event)

@@ -12,7 +12,7 @@ import re
 from typing import Any, NamedTuple
 
 from bevel_tui.records.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
-from bevel_tui.sandbox.apiserver.errors import Refusal, bad_request
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
 
 _QUANTITY = re.compile(r"([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)")
@@ -83,7 +83,7 @@ def strict_mode(query: str | None) -> str:
     """The value of the parameter fieldValidation. Raises Refusal(422) for an unknown value."""
     mode = query or "Warn"
     if mode not in {"Ignore", "Warn", "Strict"}:
-        raise Refusal(
+        raise ApiRefusal(
             422, f'fieldValidation: Unsupported value: "{mode}": supported values: "Ignore", "Strict", "Warn"'
         )
     return mode

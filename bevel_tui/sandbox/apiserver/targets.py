@@ -9,7 +9,7 @@ from bevel_tui.sandbox.apiserver.errors import method_not_allowed, no_such_path
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class RequestTarget:
     """The parts of a request's path."""
 
     group: str
@@ -20,7 +20,7 @@ class Target:
     subresource: str = ""
 
 
-def parse_path(path: str) -> Target | None:
+def parse_path(path: str) -> RequestTarget | None:
     """The resource in a path. None for a path without a resource (``/api/v1``, ``/version``)."""
     parts = [part for part in path.split("/") if part]
     if len(parts) >= 3 and parts[0] == "api":
@@ -35,10 +35,10 @@ def parse_path(path: str) -> Target | None:
     if len(segments) > 3:
         raise no_such_path()
     name = segments[1] if len(segments) > 1 else None
-    return Target(group, version, segments[0], namespace, name, segments[2] if len(segments) > 2 else "")
+    return RequestTarget(group, version, segments[0], namespace, name, segments[2] if len(segments) > 2 else "")
 
 
-def verb_of(method: str, target: Target, query: Any) -> str:
+def verb_of(method: str, target: RequestTarget, query: Any) -> str:
     """The request's verb as in RBAC. Raises Refusal(405)."""
     wants_name = {"POST": bool(target.subresource), "PUT": True, "PATCH": True}.get(method, target.name is not None)
     if wants_name != (target.name is not None):

@@ -23,8 +23,8 @@ from bevel_tui.sandbox.apiserver.admission import (
     validation,
 )
 from bevel_tui.sandbox.apiserver.errors import (
+    ApiRefusal,
     Cause,
-    Refusal,
     already_exists,
     bad_request,
     conflict,
@@ -190,7 +190,7 @@ class Api:
             raise bad_request("namespace may not be set on a cluster-scoped object")
         return decoded
 
-    def _refuse_unexpected_kind(self, kind: Kind, version: str, name: str) -> Refusal:
+    def _refuse_unexpected_kind(self, kind: Kind, version: str, name: str) -> ApiRefusal:
         """The refusal of an object whose kind differs from that of the path. Kubernetes tries to convert it and
         reports the failure."""
         if kind.custom:
@@ -403,4 +403,4 @@ def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subr
     return obj
 
 
-__all__ = ["Api", "Refusal", "Write"]
+__all__ = ["Api", "ApiRefusal", "Write"]

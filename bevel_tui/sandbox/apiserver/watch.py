@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.sandbox.apiserver.errors import Cause, Refusal, bad_request, expired, invalid
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, bad_request, expired, invalid
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.selectors import Predicate
-from bevel_tui.sandbox.apiserver.store import Event, Store, dumps
+from bevel_tui.sandbox.apiserver.store import Store, StoreEvent, dumps
 
 if TYPE_CHECKING:
     from aiohttp import web
@@ -23,10 +23,10 @@ Render = Callable[[MutableObject, bool], MutableObject]
 INITIAL_END = "k8s.io/initial-events-end"
 
 
-def too_large(asked: int, current: int) -> Refusal:
+def too_large(asked: int, current: int) -> ApiRefusal:
     """The refusal of a version that is newer than the current one (from another server, or from before a restart)."""
     cause = {"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}
-    return Refusal(
+    return ApiRefusal(
         504,
         f"Too large resource version: {asked}, current: {current}",
         details={"causes": [cause], "retryAfterSeconds": 1},
@@ -39,14 +39,14 @@ def parse_version(text: str, *, watching: bool = False) -> int:
     if not text.isascii() or not text.isdigit():
         parse_error = f'resourceVersion: Invalid value: "{text}": strconv.ParseUint: parsing "{text}": invalid syntax'
         raise (
-            Refusal(500, parse_error, reason="")
+            ApiRefusal(500, parse_error, reason="")
             if watching
             else bad_request(f"invalid resource version: {parse_error}")
         )
     return int(text)
 
 
-def transition(event: Event, matches: Predicate | None) -> tuple[str, MutableObject] | None:
+def transition(event: StoreEvent, matches: Predicate | None) -> tuple[str, MutableObject] | None:
     """The event that a watch with a selector gets: ADDED for an object that starts to match, DELETED for one that
     stops."""
     if matches is None:
@@ -151,7 +151,7 @@ class Stream:
     def close(self) -> None:
         self._store.unwatch(self._kind.resource, self._watcher)
 
-    def _encode_event(self, event: Event) -> list[bytes]:
+    def _encode_event(self, event: StoreEvent) -> list[bytes]:
         visible_change = transition(event, self._matches)
         return [self._encode_line(*visible_change)] if visible_change else []
 

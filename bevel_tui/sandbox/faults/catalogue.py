@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.sandbox.simulated_platforms import load_faults
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.fault import Fault, says
 
 _PULL = 'failed to pull and unpack image "{image}": failed to resolve reference "{image}": '
@@ -13,11 +13,11 @@ _NODES = (
 
 
 def _pull_fault(name: str, code: str, description: str, message: str, reason: str = "ErrImagePull") -> Fault:
-    return Fault(name, code, description, Trouble("pull", reason, message))
+    return Fault(name, code, description, FaultEffect("pull", reason, message))
 
 
 def _scheduling_fault(name: str, code: str, description: str, reason: str) -> Fault:
-    return Fault(name, code, description, Trouble("schedule", "Unschedulable", _NODES.replace("{why}", reason)))
+    return Fault(name, code, description, FaultEffect("schedule", "Unschedulable", _NODES.replace("{why}", reason)))
 
 
 FAULTS: tuple[Fault, ...] = (
@@ -57,13 +57,13 @@ FAULTS: tuple[Fault, ...] = (
         "out-of-memory",
         "POD-OOM",
         "a container needs more memory than its limit",
-        Trouble("run", "OOMKilled", "", (), 137),
+        FaultEffect("run", "OOMKilled", "", (), 137),
     ),
     Fault(
         "start-error",
         "POD-START",
         "a container's command does not exist",
-        Trouble(
+        FaultEffect(
             "run",
             "StartError",
             "failed to create containerd task: failed to create shim task: OCI runtime create failed: "
@@ -173,19 +173,19 @@ FAULTS: tuple[Fault, ...] = (
         "token-missing",
         "VLT-TOKEN",
         "Secret roottoken is missing",
-        Trouble("configure", "CreateContainerConfigError", 'secret "roottoken" not found'),
+        FaultEffect("configure", "CreateContainerConfigError", 'secret "roottoken" not found'),
     ),
     Fault(
         "secret-missing",
         "POD-CFG",
         "a Secret of the environment is missing",
-        Trouble("configure", "CreateContainerConfigError", 'secret "node-keys" not found'),
+        FaultEffect("configure", "CreateContainerConfigError", 'secret "node-keys" not found'),
     ),
     Fault(
         "mount-key",
         "MOUNT-FAIL",
         "a mounted Secret lacks a key",
-        Trouble(
+        FaultEffect(
             "mount",
             "FailedMount",
             'MountVolume.SetUp failed for volume "certs" : references non-existent secret key: tls.crt',
@@ -195,7 +195,7 @@ FAULTS: tuple[Fault, ...] = (
         "volume-attached",
         "POD-ATTACH",
         "a volume is attached to another node",
-        Trouble(
+        FaultEffect(
             "mount",
             "FailedAttachVolume",
             'Multi-Attach error for volume "pvc-1" Volume is already exclusively attached to one node and can\'t be '
@@ -206,7 +206,7 @@ FAULTS: tuple[Fault, ...] = (
         "pod-network",
         "POD-SANDBOX",
         "the network plugin fails",
-        Trouble(
+        FaultEffect(
             "mount",
             "FailedCreatePodSandBox",
             "Failed to create pod sandbox: rpc error: code = Unknown desc = failed to setup network for sandbox "
@@ -235,7 +235,7 @@ FAULTS: tuple[Fault, ...] = (
         "provisioner",
         "PVC-PROV",
         "volumes cannot be created",
-        Trouble(
+        FaultEffect(
             "provision",
             "ProvisioningFailed",
             'failed to provision volume with StorageClass "standard": rpc error: '
@@ -246,7 +246,7 @@ FAULTS: tuple[Fault, ...] = (
         "topology",
         "PVC-TOPOLOGY",
         "the class allows zones without nodes",
-        Trouble(
+        FaultEffect(
             "provision",
             "ProvisioningFailed",
             'failed to provision volume with StorageClass "standard": error generating accessibility requirements: '
@@ -257,16 +257,18 @@ FAULTS: tuple[Fault, ...] = (
         "load-balancer",
         "SVC-LBPEND",
         "load balancers get no address",
-        Trouble(
+        FaultEffect(
             "balance",
             "SyncLoadBalancerFailed",
             "Error syncing load balancer: failed to ensure load balancer: "
             "could not find any suitable subnets for creating the ELB",
         ),
     ),
-    Fault("record-missing", "DNS-RECORD", "the DNS records are not created", Trouble("type")),
-    Fault("external-dns-missing", "DNS-NOEXT", "external-dns does not create records", Trouble("announce")),
-    Fault("record-wrong", "DNS-WRONG", "the DNS records lead elsewhere", Trouble("type", address="127.101.250.250")),
+    Fault("record-missing", "DNS-RECORD", "the DNS records are not created", FaultEffect("type")),
+    Fault("external-dns-missing", "DNS-NOEXT", "external-dns does not create records", FaultEffect("announce")),
+    Fault(
+        "record-wrong", "DNS-WRONG", "the DNS records lead elsewhere", FaultEffect("type", address="127.101.250.250")
+    ),
     Fault("quota", "QUOTA", "new namespaces get a quota that allows no pods", script="quota"),
     Fault("limit-range", "LIMIT", "new namespaces get a LimitRange that no pod meets", script="limit_range"),
     Fault(
@@ -303,8 +305,8 @@ FAULTS: tuple[Fault, ...] = (
     Fault("conversion-down", "CRD-CONVERSION", "a conversion webhook does not run", script="conversion_down"),
     Fault("partition", "NET-PARTITION", "a firewall drops all packets between the clusters", script="partition"),
     Fault("one-way", "NET-PARTITION", "the pods of a cluster cannot connect to other clusters", script="one_way"),
-    Fault("hung", "POD-HUNG", "a program accepts connections and never answers", Trouble("answer")),
-    Fault("late-rounds", "LEDGER-ROUNDS", "the round timeouts of validators have grown", Trouble("vote")),
+    Fault("hung", "POD-HUNG", "a program accepts connections and never answers", FaultEffect("answer")),
+    Fault("late-rounds", "LEDGER-ROUNDS", "the round timeouts of validators have grown", FaultEffect("vote")),
     Fault("api-slow", "API-SLOW", "the API server takes seconds to answer", script="api_slow"),
     Fault("clock", "API-SKEW", "the cluster's clock is ten minutes ahead", script="clock"),
     Fault("denied", "AUTH-DENIED", "the user has no permissions in the cluster", script="denied"),

@@ -187,33 +187,33 @@ async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> 
 
 async def expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Answer users with 401, as for an expired token."""
-    from bevel_tui.sandbox.apiserver.errors import Refusal
+    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     def refuse(request: Any) -> None:
-        raise Refusal(401, "Unauthorized", reason="Unauthorized")
+        raise ApiRefusal(401, "Unauthorized", reason="Unauthorized")
 
     return _intercept_requests(server, refuse)
 
 
 async def denied(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Answer all requests of users with 403, as for a user without permissions."""
-    from bevel_tui.sandbox.apiserver.errors import Refusal
+    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     def refuse(request: Any) -> None:
-        raise Refusal(403, f'User "admin" cannot get path "{request.path}"', reason="Forbidden")
+        raise ApiRefusal(403, f'User "admin" cannot get path "{request.path}"', reason="Forbidden")
 
     return _intercept_requests(server, refuse)
 
 
 async def rights(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Refuse users the permission to list Services."""
-    from bevel_tui.sandbox.apiserver.errors import Refusal
+    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     message = 'services is forbidden: User "admin" cannot list resource "services" in API group "" at the cluster scope'
 
     def refuse(request: Any) -> None:
         if request.path.endswith("/services"):
-            raise Refusal(403, message, reason="Forbidden")
+            raise ApiRefusal(403, message, reason="Forbidden")
 
     return _intercept_requests(server, refuse)
 

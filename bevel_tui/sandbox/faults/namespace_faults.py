@@ -154,7 +154,7 @@ async def create_refused(site: Site, server: SimulatedCluster | None, target: st
 
 def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason: str, message: str) -> Heal:
     """Refuse all new pods in the matching namespaces."""
-    from bevel_tui.sandbox.apiserver.errors import Refusal
+    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
@@ -163,7 +163,7 @@ def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason
         parts = request.path.split("/")
         wants_pod = request.method == "POST" and parts[:4] == ["", "api", "v1", "namespaces"] and parts[5:] == ["pods"]
         if wants_pod and fnmatch.fnmatch(parts[4], target):
-            raise Refusal(code, message.replace("{name}", "node-0"), reason=reason)
+            raise ApiRefusal(code, message.replace("{name}", "node-0"), reason=reason)
 
     server.faults.append(fault)
 

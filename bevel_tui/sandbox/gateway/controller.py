@@ -10,7 +10,7 @@ from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import Object, get_labels, get_name, get_namespace, get_spec
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 _KINDS = {"HTTP": "HTTPRoute", "HTTPS": "HTTPRoute", "TLS": "TLSRoute", "TCP": "TCPRoute"}
 
@@ -51,7 +51,7 @@ async def _assign_address(site: Site, gateway: Object) -> None:
         await site.hands.status(gateway, {"addresses": [{"value": each} for each in balancer_addresses(service)]})
 
 
-def find_gateway(view: View, full_name: str | None) -> Object:
+def find_gateway(view: WatchCache, full_name: str | None) -> Object:
     """The Gateway ``namespace/name``; empty if it does not exist."""
     namespace, _, name = str(full_name).partition("/")
     return view.get("Gateway", namespace, name) or {}
@@ -64,7 +64,7 @@ def find_route_listener(gateway: Object, route: Route) -> Object | None:
     return next((each for each in listeners if each and route.listener in (None, each["name"])), None)
 
 
-def judge_route(view: View, route: Route) -> str:
+def judge_route(view: WatchCache, route: Route) -> str:
     """The reason in a route's condition Accepted."""
     gateway = find_gateway(view, route.gateway)
     listener = find_route_listener(gateway, route)
@@ -75,7 +75,7 @@ def judge_route(view: View, route: Route) -> str:
     return "Accepted" if is_allowed and _KINDS[listener["protocol"]] == route.kind else "NotAllowedByListeners"
 
 
-def find_certificate(view: View, route: Route) -> tuple[str, str] | None:
+def find_certificate(view: WatchCache, route: Route) -> tuple[str, str] | None:
     """The Secret of a route's listener, if the Gateway may read it."""
     gateway = find_gateway(view, route.gateway)
     for namespace, name in list_certificates(gateway, find_route_listener(gateway, route) or {}):

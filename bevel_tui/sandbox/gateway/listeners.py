@@ -32,7 +32,7 @@ from bevel_tui.sandbox.gateway.protocol_answers import (
     server_name,
     speaks_http,
 )
-from bevel_tui.sandbox.gateway.routes import Door, Target
+from bevel_tui.sandbox.gateway.routes import Door, RouteBackend
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.server_certificates import server_context
 from bevel_tui.sandbox.workloads.connections import Accepts, is_hung
@@ -232,18 +232,18 @@ class Gateways:
 
     # ------------------------------------------------------------ all gateways
 
-    async def _forward_connection(self, site: Site, target: Target | None, connection: socket.socket) -> None:
+    async def _forward_connection(self, site: Site, target: RouteBackend | None, connection: socket.socket) -> None:
         """Forward a connection without changes."""
         if target is None:
             connection.close()
             return
         await self._serve_component(connection, self._find_component(site, target))
 
-    def _find_component(self, site: Site, target: Target) -> Component:
+    def _find_component(self, site: Site, target: RouteBackend) -> Component:
         return component_behind(self.world, site, target.namespace, target.service, target.port)
 
     async def _forward_request(
-        self, component: Component, target: Target, request: web.BaseRequest
+        self, component: Component, target: RouteBackend, request: web.BaseRequest
     ) -> web.StreamResponse:
         """Forward a request from a gateway to a component."""
         if "upgrade" in request.headers.get("Connection", "").lower() and not target.upgrade:

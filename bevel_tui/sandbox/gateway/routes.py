@@ -21,7 +21,7 @@ from bevel_tui.sandbox.gateway.controller import find_certificate, find_gateway,
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
 from bevel_tui.sandbox.workloads.shared_state import Site
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 Kind = Literal["haproxy", "ambassador"]
 DoorKind = Literal["haproxy", "ambassador", "gateway-api", "node"]
@@ -37,7 +37,7 @@ _WORDS: tuple[tuple[str, Kind], ...] = (
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class RouteBackend:
     """A backend: a Service's port. `tls`: the gateway uses TLS to the backend. `upgrade`: websockets are allowed.
 
     `timeout`: the gateway waits so many seconds for a response. None: it has no limit.
@@ -123,12 +123,12 @@ def node_doors(site: Site) -> list[Door]:
     return [Door(address, port, "node", port) for address in outer for port in ports]
 
 
-def node_target(view: View, port: int) -> Target | None:
+def node_target(view: WatchCache, port: int) -> RouteBackend | None:
     """The Service that a node port leads to."""
     for service in view.all("Service"):
         for entry in service["spec"].get("ports") or ():
             if service["spec"].get("type") == "NodePort" and entry.get("nodePort") == port:
-                return Target(service["metadata"]["namespace"], service["metadata"]["name"], int(entry["port"]))
+                return RouteBackend(service["metadata"]["namespace"], service["metadata"]["name"], int(entry["port"]))
     return None
 
 
@@ -142,7 +142,7 @@ def gateway_services(site: Site, kind: str) -> list[MutableObject]:
     ]
 
 
-def _is_listening(view: View, kind: Kind, port: int) -> bool:
+def _is_listening(view: WatchCache, kind: Kind, port: int) -> bool:
     if kind == "ambassador":
         return find_listener(view, port) is not None
     return port in {80, 443} or any(route.port == port for route in read_routes("Ingress", view.all("Ingress")))
@@ -159,7 +159,7 @@ def _ingress_class(pod: Object) -> str:
 # ---------------------------------------------------------------- HAProxy Ingress and Gateways
 
 
-def _list_routes(view: View, door: Door) -> list[Route]:
+def _list_routes(view: WatchCache, door: Door) -> list[Route]:
     """The routes of a port. Of several for the same traffic, controllers serve the oldest, so it comes first."""
     routes = [
         route
@@ -170,7 +170,7 @@ def _list_routes(view: View, door: Door) -> list[Route]:
     return sorted(routes, key=lambda route: str(route.object["metadata"].get("creationTimestamp")))
 
 
-def _list_ports(view: View, route: Route) -> list[int]:
+def _list_ports(view: WatchCache, route: Route) -> list[int]:
     if route.kind not in GATEWAY_API_ROUTES:
         return [route.port] if route.port else [80, 443]
     if judge_route(view, route) != "Accepted":
@@ -178,12 +178,12 @@ def _list_ports(view: View, route: Route) -> list[int]:
     return [listener["port"] for listener in list_parents(find_gateway(view, route.gateway), route)]
 
 
-def _make_target(route: Route | None) -> Target | None:
+def _make_target(route: Route | None) -> RouteBackend | None:
     backend = route.backend if route else None
-    return Target(backend.namespace, backend.service, backend.port) if backend else None
+    return RouteBackend(backend.namespace, backend.service, backend.port) if backend else None
 
 
-def find_stream_target(view: View, door: Door, server_name: str = "") -> Target | None:
+def find_stream_target(view: WatchCache, door: Door, server_name: str = "") -> RouteBackend | None:
     """The backend that gets a connection unchanged: by its port, or by its TLS server name."""
     routes = (
         each
@@ -193,7 +193,7 @@ def find_stream_target(view: View, door: Door, server_name: str = "") -> Target 
     return _make_target(next(routes, None))
 
 
-def find_http_target(view: View, door: Door, host: str, path: str) -> Target | None:
+def find_http_target(view: WatchCache, door: Door, host: str, path: str) -> RouteBackend | None:
     """The backend of a request, from the route with the longest path."""
     routes = [
         route
@@ -204,7 +204,7 @@ def find_http_target(view: View, door: Door, host: str, path: str) -> Target | N
     return _make_target(max(routes, key=lambda route: len(route.path), default=None))
 
 
-def find_served_pair(view: View, door: Door, host: str) -> tuple[bytes, bytes] | None:
+def find_served_pair(view: WatchCache, door: Door, host: str) -> tuple[bytes, bytes] | None:
     """Certificate and key for a host, from its route or its listener."""
     for route in _list_routes(view, door):
         if route.serves(host) and (secret := route.certificate or find_certificate(view, route)):
@@ -215,7 +215,7 @@ def find_served_pair(view: View, door: Door, host: str) -> tuple[bytes, bytes] |
 # ---------------------------------------------------------------- Ambassador
 
 
-def find_listener(view: View, port: int) -> MutableObject | None:
+def find_listener(view: WatchCache, port: int) -> MutableObject | None:
     """The Listener that opens a port of the gateway's pods. A TCPMapping without a Listener gets its own (Emissary:
     irlistener.py)."""
     listener_object = next((item for item in view.all("Listener") if item["spec"].get("port") == port), None)
@@ -234,7 +234,7 @@ def listener_protocol(found: Mapping[str, Any]) -> str:
     return str(spec.get("protocol", "HTTPS"))
 
 
-def best_host(view: View, name: str) -> MutableObject | None:
+def best_host(view: WatchCache, name: str) -> MutableObject | None:
     """The Host that matches a name: the exact one, or else the longest wildcard."""
     fitting = [h for h in view.all("Host") if covers_host(h["spec"].get("hostname", "*"), name)]
     return max(fitting, key=lambda h: _rank_pattern(h["spec"].get("hostname", "*")), default=None)
@@ -248,7 +248,7 @@ def insecure_action(host: Mapping[str, Any] | None) -> str:
     return str(policy or "Redirect")
 
 
-def host_certificate(view: View, name: str) -> tuple[bytes, bytes] | None:
+def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
     """Certificate and key of the Host that matches a name. None if it has none or its Secret is missing."""
     host = best_host(view, name)
     if host is None:
@@ -259,7 +259,7 @@ def host_certificate(view: View, name: str) -> tuple[bytes, bytes] | None:
     return secret_pair(view, secret.get("namespace") or host["metadata"]["namespace"], secret["name"])
 
 
-def mapping_target(view: View, host: str, path: str) -> Target | None:
+def mapping_target(view: WatchCache, host: str, path: str) -> RouteBackend | None:
     """The backend for a Host header and path, from the most specific Mapping."""
     best: tuple[tuple[int, int], MutableObject] | None = None
     for mapping in view.all("Mapping"):
@@ -279,7 +279,7 @@ def mapping_target(view: View, host: str, path: str) -> Target | None:
     return replace(target, timeout=spec.get("timeout_ms", _DEFAULT_TIMEOUT_MS) / 1000 or None)
 
 
-def tcp_target(view: View, port: int) -> Target | None:
+def tcp_target(view: WatchCache, port: int) -> RouteBackend | None:
     """The backend of a TCPMapping's port."""
     for mapping in view.all("TCPMapping"):
         if mapping["spec"].get("port") == port:
@@ -287,7 +287,7 @@ def tcp_target(view: View, port: int) -> Target | None:
     return None
 
 
-def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: bool = True) -> Target:
+def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: bool = True) -> RouteBackend:
     """Parse a Mapping's service, ``[http[s]://]service[.namespace[.svc...]][:port]``, as Ambassador does."""
     scheme, separator, address = text.partition("://")
     if not separator:
@@ -296,13 +296,15 @@ def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: 
     host, _, port = address.partition(":")
     labels = host.split(".")
     service_namespace = labels[1] if len(labels) > 1 else namespace
-    return Target(service_namespace, labels[0], int(port) if port.isdigit() else 443 if secure else 80, secure, upgrade)
+    return RouteBackend(
+        service_namespace, labels[0], int(port) if port.isdigit() else 443 if secure else 80, secure, upgrade
+    )
 
 
 # ---------------------------------------------------------------- both
 
 
-def secret_pair(view: View, namespace: str, name: str) -> tuple[bytes, bytes] | None:
+def secret_pair(view: WatchCache, namespace: str, name: str) -> tuple[bytes, bytes] | None:
     """Certificate and key of a kubernetes.io/tls Secret. None if it is missing or incomplete."""
     data = (view.get("Secret", namespace, name) or {}).get("data") or {}
     if "tls.crt" not in data or "tls.key" not in data:

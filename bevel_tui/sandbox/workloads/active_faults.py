@@ -20,7 +20,7 @@ At = Literal[
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class FaultEffect:
     """The effect of a fault on objects.
 
     - `reason` and `message` belong to an event or a waiting state ({image}, {name} and {namespace} are replaced).
@@ -59,7 +59,7 @@ class Trouble:
 class Troubles:
     """The active troubles of one sandbox, by the fault that caused them."""
 
-    active: dict[str, tuple[Trouble, str]] = field(default_factory=dict)
+    active: dict[str, tuple[FaultEffect, str]] = field(default_factory=dict)
     #: the sizes of a pod's volumes when it first found them full, by namespace and pod
     full: dict[tuple[str, str], list[str]] = field(default_factory=dict)
     #: the uid of the pod that hangs, by fault, cluster, namespace and owner
@@ -67,7 +67,7 @@ class Troubles:
     #: called after every change
     listeners: list[Callable[[], None]] = field(default_factory=list)
 
-    def strike(self, key: str, trouble: Trouble, target: str) -> None:
+    def strike(self, key: str, trouble: FaultEffect, target: str) -> None:
         """Add a trouble. `target` is a shell pattern for a name, a namespace, ``namespace/name`` or a cluster."""
         self.active[key] = (trouble, target)
         self._notify_listeners()
@@ -86,7 +86,7 @@ class Troubles:
         """Whether no controller processes the annotations of a cluster's Services."""
         return any(t.at == "announce" and fnmatch.fnmatch(cluster, target) for t, target in self.active.values())
 
-    def at(self, where: At, cluster: str, obj: Object, image: str = "") -> Trouble | None:
+    def at(self, where: At, cluster: str, obj: Object, image: str = "") -> FaultEffect | None:
         """The trouble that affects an object at this point. For a pull, the target may also match the `image`."""
         for trouble, target in self.active.values():
             if trouble.at == where and (
@@ -109,7 +109,7 @@ class Troubles:
                     return True
         return False
 
-    def typing(self, domain: str) -> Trouble | None:
+    def typing(self, domain: str) -> FaultEffect | None:
         """The trouble that affects the DNS records of a domain."""
         for trouble, target in self.active.values():
             if trouble.at == "type" and fnmatch.fnmatch(domain, target):

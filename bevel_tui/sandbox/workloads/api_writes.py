@@ -1,6 +1,6 @@
 """The simulator's writes to a cluster: those that controllers and kubelets make, and their Events.
 
-Every answer updates the `View` immediately. Objects that were deleted in the meantime cause no error.
+Every answer updates the `WatchCache` immediately. Objects that were deleted in the meantime cause no error.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import MutableObject, Object, get_status
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.workloads.watch_cache import AWAY, View, object_ref
+from bevel_tui.sandbox.workloads.watch_cache import AWAY, WatchCache, object_ref
 
 log = logging.getLogger(__name__)
 
@@ -53,10 +53,10 @@ async def insist(request: Callable[[], Awaitable[T]]) -> T:
         await asyncio.sleep(AWAY)
 
 
-class Hands:
+class ClusterWriter:
     """Writes to one cluster."""
 
-    def __init__(self, client: KubeClient, view: View) -> None:
+    def __init__(self, client: KubeClient, view: WatchCache) -> None:
         self.client = client
         self.view = view
         self._events: asyncio.Queue[tuple[MutableObject, str, str, str, str]] = asyncio.Queue()

@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import Behaviour, ChartBehaviour
 from bevel_tui.sandbox.workloads.api_writes import controlled_by
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class ContainerBehaviourMatch:
     """A container's behaviour, and the groups from its workload's name (``release``)."""
 
     behaviour: Behaviour
@@ -29,23 +29,23 @@ class Catalogue:
 
     def __init__(self, charts: Iterable[ChartBehaviour]) -> None:
         self._table = [(b, re.compile(b.workload), re.compile(b.container)) for chart in charts for b in chart.pods]
-        self._found: dict[tuple[str, str, str], Part | None] = {}
+        self._found: dict[tuple[str, str, str], ContainerBehaviourMatch | None] = {}
 
-    def find(self, kind: str, workload: str, container: str) -> Part | None:
+    def find(self, kind: str, workload: str, container: str) -> ContainerBehaviourMatch | None:
         """The behaviour of `container` in the workload of that kind and name. None for an unknown chart."""
         key = (kind, workload, container)
         if key not in self._found:
             self._found[key] = self._search(*key)
         return self._found[key]
 
-    def _search(self, kind: str, workload: str, container: str) -> Part | None:
+    def _search(self, kind: str, workload: str, container: str) -> ContainerBehaviourMatch | None:
         for behaviour, name, inner in self._table:
             if behaviour.kind == kind and inner.fullmatch(container) and (match := name.fullmatch(workload)):
-                return Part(behaviour, match.groupdict())
+                return ContainerBehaviourMatch(behaviour, match.groupdict())
         return None
 
 
-def workload_of(view: View, pod: Object) -> tuple[str, str]:
+def workload_of(view: WatchCache, pod: Object) -> tuple[str, str]:
     """Kind and name of a pod's workload (for a ReplicaSet, those of its Deployment)."""
     owner = controlled_by(pod)
     if owner is None:

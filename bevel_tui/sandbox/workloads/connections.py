@@ -15,7 +15,7 @@ from bevel_tui.sandbox.apiserver.selectors import label_map
 from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 #: whether a client accepts a server's certificate (PEM)
 Accepts = Callable[[bytes], bool]
@@ -85,7 +85,7 @@ _PODS, _SPACE = {"k8s-app": "kube-dns"}, {"kubernetes.io/metadata.name": "kube-s
 _PORTS = {None, 53, "53", "dns"}
 
 
-def resolves(view: View, pod: Object) -> bool:
+def resolves(view: WatchCache, pod: Object) -> bool:
     """Whether the network policies allow a pod to use the name service: no policy restricts its egress, or one allows
     it."""
     labels = get_labels(pod)

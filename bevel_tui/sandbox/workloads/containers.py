@@ -11,8 +11,8 @@ from typing import Any, Protocol
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, get_status
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.workloads.active_faults import Trouble
-from bevel_tui.sandbox.workloads.behaviour_lookup import Part, workload_of
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
 from bevel_tui.sandbox.workloads.connections import ADDRESS, resolves
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names, environment, files, missing_environment
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -30,7 +30,7 @@ BACKOFF_LIMIT = 300.0
 #: seconds between repeated log lines of a server with a fault
 SAY_SECONDS = 10.0
 #: the error of a container whose network policies block the name service [Go: net/dnsclient]
-_NO_NAMES = Trouble(
+_NO_NAMES = FaultEffect(
     "run",
     "Error",
     lines=(
@@ -144,11 +144,11 @@ class ContainerRun:
 
     # ------------------------------------------------------------ lifecycle
 
-    def _find_part(self) -> Part | None:
+    def _find_part(self) -> ContainerBehaviourMatch | None:
         kind, workload = workload_of(self.pod.site.view, self.pod.pod)
         return self.pod.world.catalogue.find(kind, workload, self.name)
 
-    def _is_task(self, part: Part | None) -> bool:
+    def _is_task(self, part: ContainerBehaviourMatch | None) -> bool:
         """Whether the container ends by itself."""
         if self.init or (part and part.behaviour.kind == "Job"):
             return True
@@ -295,7 +295,7 @@ class ContainerRun:
         code, self._end = await self._end, asyncio.get_running_loop().create_future()
         return code
 
-    def _is_volume_full(self, trouble: Trouble) -> bool:
+    def _is_volume_full(self, trouble: FaultEffect) -> bool:
         """Whether the sizes of the pod's volumes are unchanged since they were first full."""
         view, key = self.pod.site.view, (self.pod.namespace, self.pod.name)
         claim_objects = [
@@ -304,7 +304,7 @@ class ContainerRun:
         sizes = [str((get_status(claim).get("capacity") or {}).get("storage")) for claim in claim_objects]
         return not trouble.fills or self.pod.world.troubles.full.setdefault(key, sizes) == sizes
 
-    def _find_trouble(self) -> Trouble | None:
+    def _find_trouble(self) -> FaultEffect | None:
         """The trouble that ends this container. It affects init containers or the others. If a pod has no init
         containers, a trouble for them affects its first container. Without access to the name service, the first
         container of a known chart also ends."""
@@ -318,7 +318,7 @@ class ContainerRun:
         alone = trouble.part == "init" and not self.pod.init and self.pod.main[0] is self
         return trouble if alone else None
 
-    def _keep_mounts(self, part: Part | None) -> None:
+    def _keep_mounts(self, part: ContainerBehaviourMatch | None) -> None:
         """Keep the mounted files of a server, which reads them only at its start. Later changes of ConfigMaps do not
         affect it."""
         if part is not None and part.behaviour.serves:
@@ -330,7 +330,7 @@ class ContainerRun:
                 if secret is not None:
                     shown_identities[name] = dict(secret.get("data") or {})
 
-    async def _do_work(self, part: Part | None) -> int | None:
+    async def _do_work(self, part: ContainerBehaviourMatch | None) -> int | None:
         """Do the container's work. Returns an exit code, or None for a server that is now ready and keeps running."""
         from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed
         from bevel_tui.sandbox.workloads.fake_probe_pod import is_probe, own_role, play
@@ -382,7 +382,7 @@ class ContainerRun:
             flush=self._flush,
         )
 
-    async def _await_secrets(self, part: Part) -> bool:
+    async def _await_secrets(self, part: ContainerBehaviourMatch) -> bool:
         """Wait for Secrets like the charts' certificates-init with bevel-tui's `healthCheck`: check every second,
         until a timeout."""
         secret_names = [part.fill(name) for name in part.behaviour.waits_for]

@@ -281,7 +281,7 @@ _TIMEOUT = 10.0
 
 
 @dataclass(frozen=True, slots=True)
-class Reply:
+class HttpReply:
     """Status and body of an HTTP answer."""
 
     status: int
@@ -295,7 +295,7 @@ class Reply:
 
 async def request(
     context: PodContext, method: str, url: str, body: bytes = b"", *, trust: bytes | None = None
-) -> Reply:
+) -> HttpReply:
     """Send an HTTP request. `trust` (PEM) verifies an https server. None accepts any certificate (curl -k).
 
     Raises Unreachable with the message of a real client.
@@ -322,25 +322,25 @@ async def request(
 
 def _answer_directly(
     context: PodContext, component: Component, method: str, path: str, body: bytes, *, secure: bool
-) -> Reply:
+) -> HttpReply:
     answer = context.world.services.http.get(component.serves.protocol)
     if answer is None or component.tls != secure:
         raise Unreachable("Empty reply from server")
     reply = answer(context.world, component, method, path, body)
-    return Reply(reply.status, reply.body)
+    return HttpReply(reply.status, reply.body)
 
 
 async def _send_request(
     target: Target, method: str, path: str, body: bytes, trust: bytes | None, *, secure: bool
-) -> Reply:
+) -> HttpReply:
     if not secure:
         async with connected(target, {}) as streams:
             response = await exchange(streams, target, {}, method=method, path=path, body=body)
-        return Reply(response.status, response.body)
+        return HttpReply(response.status, response.body)
     tls = ssl.create_default_context(cadata=trust.decode() if trust else None)
     tls.verify_flags = (tls.verify_flags & ~ssl.VERIFY_X509_STRICT) | ssl.VERIFY_X509_PARTIAL_CHAIN
     if trust is None:
         tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
     async with secured(target, tls, {}, sni=target.host) as streams:
         response = await exchange(streams, target, {}, method=method, path=path, body=body, default_port=443)
-    return Reply(response.status, response.body)
+    return HttpReply(response.status, response.body)

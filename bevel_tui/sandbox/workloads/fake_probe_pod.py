@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.probe_pod.job import ROLE, ROLE_PROBE
-from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, Question
+from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostQuestion
 from bevel_tui.records.objects import Object, get_labels, get_spec
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -37,7 +37,7 @@ def is_probe(pod: Object) -> bool:
 async def play(world: World, site: Site, spec: Object, log: Callable[[str], None]) -> int:
     """Run the checks in the container's arguments. Writes the script's lines to `log` and returns its exit code."""
     timeout = next((float(e["value"]) for e in spec.get("env") or () if e["name"] == "PROBE_TIMEOUT"), 5.0)
-    questions = [Question.parse(argument) for argument in spec.get("args") or ()]
+    questions = [HostQuestion.parse(argument) for argument in spec.get("args") or ()]
     for lines in await asyncio.gather(*(_answer_question(world, site, question, timeout) for question in questions)):
         for line in lines:
             log(f"{MARK} {line}")
@@ -45,7 +45,7 @@ async def play(world: World, site: Site, spec: Object, log: Callable[[str], None
     return 0
 
 
-async def _answer_question(world: World, site: Site, question: Question, patience: float) -> list[str]:
+async def _answer_question(world: World, site: Site, question: HostQuestion, patience: float) -> list[str]:
     faults = InsideFaults(site)
     addresses = faults.names(question.host)
     if addresses is None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 
 
 class Fault(NamedTuple):
@@ -15,11 +15,11 @@ class Fault(NamedTuple):
     name: str
     code: str
     what: str
-    trouble: Trouble | None = None
+    trouble: FaultEffect | None = None
     script: str = ""
     target: str = "*"
 
 
 def says(name: str, code: str, what: str, *lines: str, part: str = "init") -> Fault:
     """A fault in which a container logs these lines and ends with an error."""
-    return Fault(name, code, what, Trouble("run", "Error", "", lines, 1, "init" if part == "init" else "main"))
+    return Fault(name, code, what, FaultEffect("run", "Error", "", lines, 1, "init" if part == "init" else "main"))

@@ -9,9 +9,9 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
 from bevel_tui.sandbox.clock import Clock, moment, timestamp
-from bevel_tui.sandbox.workloads.api_writes import Hands
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.pod_templates import Controller, dependents
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key
 
 
@@ -21,7 +21,7 @@ class Jobs(Controller):
     kind = "Job"
     dependent = "Pod"
 
-    def __init__(self, view: View, hands: Hands, clock: Clock) -> None:
+    def __init__(self, view: WatchCache, hands: ClusterWriter, clock: Clock) -> None:
         super().__init__(view, hands)
         self.clock = clock
         self._not_before: dict[str, float] = {}

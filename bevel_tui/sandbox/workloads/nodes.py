@@ -11,10 +11,10 @@ from bevel_tui.kube.client import ApiError
 from bevel_tui.records.objects import Object, get_labels, get_name, get_status
 from bevel_tui.records.quantities import quantity
 from bevel_tui.sandbox.clock import moment, timestamp
-from bevel_tui.sandbox.workloads.api_writes import Hands
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.jobs import build_conditions, phase
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 CAPACITY = {"cpu": "16", "memory": "64Gi", "pods": "110", "ephemeral-storage": "200Gi"}
 #: real seconds between heartbeats, because the control plane uses real time
@@ -26,7 +26,9 @@ def node_addresses(site: int, count: int = 3) -> list[str]:
     return [f"127.102.{site}.{number}" for number in range(1, count + 1)]
 
 
-async def create_nodes(hands: Hands, cluster: str, site: int, version: str, *, kubelet_port: int = 10250) -> None:
+async def create_nodes(
+    hands: ClusterWriter, cluster: str, site: int, version: str, *, kubelet_port: int = 10250
+) -> None:
     """Create three Ready nodes with names from the cluster's. Their kubelets listen on `kubelet_port`.
 
     Their external addresses are ``127.102.<site>.<n>``. Like those of load balancers they are loopback addresses, so
@@ -71,7 +73,7 @@ async def create_nodes(hands: Hands, cluster: str, site: int, version: str, *, k
         await hands.patch("Node", None, name, {"status": status}, subresource="status")
 
 
-async def keep_alive(hands: Hands) -> None:
+async def keep_alive(hands: ClusterWriter) -> None:
     """Renew the nodes' Leases until cancelled. A real control plane marks nodes without heartbeats as not ready."""
     while True:
         renew_time = moment().strftime("%Y-%m-%dT%H:%M:%S.%fZ")
@@ -118,7 +120,7 @@ def assigned_node(pod: Object) -> str | None:
     return None
 
 
-def find_node(view: View, pod: Object, chosen: Mapping[str, str]) -> tuple[str | None, str]:
+def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple[str | None, str]:
     """The node for a pod, or None and the scheduler's message with the reason.
 
     `chosen` has the nodes of earlier pods by uid, because the view shows a binding only later.
@@ -167,7 +169,7 @@ def find_node(view: View, pod: Object, chosen: Mapping[str, str]) -> tuple[str |
     return None, _no_node_message(total, ", ".join(f"{count} {reason}" for reason, count in reasons.items()))
 
 
-def _weigh_neighbours(view: View, pod: Object, node: Object, chosen: Mapping[str, str]) -> int:
+def _weigh_neighbours(view: WatchCache, pod: Object, node: Object, chosen: Mapping[str, str]) -> int:
     """How much a pod's soft spread constraints and preferred anti-affinities speak against a node.
 
     The constraints are ignored on a node that lacks any of their keys [kubernetes: plugins/podtopologyspread/scoring.go].

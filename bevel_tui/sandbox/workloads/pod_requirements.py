@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from bevel_tui.records.objects import Object, get_status
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 
 def _data_keys(obj: Object) -> set[str]:
@@ -45,7 +45,7 @@ def _list_sources(volume: Object) -> Iterator[tuple[str, str, Mapping[str, Any]]
                     yield kind, part[key].get("name", ""), part[key]
 
 
-def missing_volume(view: View, pod: Object) -> str | None:
+def missing_volume(view: WatchCache, pod: Object) -> str | None:
     """The reason why a volume cannot be mounted, as in the FailedMount event. None if all volumes can be mounted."""
     namespace = pod["metadata"]["namespace"]
     for volume in pod["spec"].get("volumes") or ():
@@ -67,7 +67,7 @@ def missing_volume(view: View, pod: Object) -> str | None:
     return None
 
 
-def missing_environment(view: View, pod: Object, container: Object) -> str | None:
+def missing_environment(view: WatchCache, pod: Object, container: Object) -> str | None:
     """The reason why a container's environment cannot be created (CreateContainerConfigError). None if it can be
     created."""
     namespace = pod["metadata"]["namespace"]
@@ -90,7 +90,7 @@ def missing_environment(view: View, pod: Object, container: Object) -> str | Non
     return None
 
 
-def environment(view: View, pod: Object, container: Object) -> dict[str, str]:
+def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, str]:
     """The environment of a container with resolved references, without optional ones that are missing."""
     namespace = pod["metadata"]["namespace"]
     variables: dict[str, str] = {}
@@ -116,7 +116,7 @@ def _expand_value(value: str, variables: Mapping[str, str]) -> str:
     )
 
 
-def _resolve_reference(view: View, pod: Object, namespace: str, origin: Mapping[str, Any]) -> str | None:
+def _resolve_reference(view: WatchCache, pod: Object, namespace: str, origin: Mapping[str, Any]) -> str | None:
     for field, kind in (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret")):
         if field in origin:
             obj = view.get(kind, namespace, origin[field]["name"])
@@ -135,7 +135,7 @@ def _resolve_reference(view: View, pod: Object, namespace: str, origin: Mapping[
     return field_values.get(path)
 
 
-def files(view: View, pod: Object, container: Object) -> dict[str, bytes]:
+def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
     """The current files from ConfigMaps and Secrets in a container: absolute path -> content."""
     namespace = pod["metadata"]["namespace"]
     volumes: dict[str, dict[str, bytes]] = {}
@@ -172,7 +172,7 @@ def claim_names(pod: Object) -> list[str]:
     ]
 
 
-def held_elsewhere(view: View, pod: Object) -> str:
+def held_elsewhere(view: WatchCache, pod: Object) -> str:
     """The attach controller's message if pods on other nodes use one of the pod's volumes, and only one node may.
     Otherwise empty."""
     namespace, node = pod["metadata"]["namespace"], pod["spec"].get("nodeName")
@@ -193,7 +193,7 @@ def held_elsewhere(view: View, pod: Object) -> str:
     return ""
 
 
-def missing_account(view: View, namespace: str, name: str) -> str | None:
+def missing_account(view: WatchCache, namespace: str, name: str) -> str | None:
     """The admission's message if a pod's ServiceAccount does not exist, so that the pod cannot be created. Otherwise
     None."""
     if view.get("ServiceAccount", namespace, name) is not None:

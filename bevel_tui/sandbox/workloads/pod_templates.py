@@ -11,9 +11,9 @@ from typing import Any
 
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, get_metadata
-from bevel_tui.sandbox.workloads.api_writes import Hands, controlled_by, owner_reference
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, controlled_by, owner_reference
 from bevel_tui.sandbox.workloads.pod_requirements import missing_account
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key, Queue
 
 
@@ -24,8 +24,8 @@ def template_hash(template: Mapping[str, Any]) -> str:
 
 
 async def create_pod(
-    view: View,
-    hands: Hands,
+    view: WatchCache,
+    hands: ClusterWriter,
     owner: MutableObject,
     name: str,
     template: Mapping[str, Any],
@@ -60,7 +60,7 @@ async def create_pod(
     )
 
 
-def dependents(view: View, kind: str, owner: MutableObject) -> list[MutableObject]:
+def dependents(view: WatchCache, kind: str, owner: MutableObject) -> list[MutableObject]:
     """Objects of a kind that `owner` controls."""
     uid = owner["metadata"]["uid"]
     candidates = view.all(kind, owner["metadata"].get("namespace"))
@@ -74,7 +74,7 @@ class Controller:
     kind: str
     dependent: str
 
-    def __init__(self, view: View, hands: Hands) -> None:
+    def __init__(self, view: WatchCache, hands: ClusterWriter) -> None:
         self.view = view
         self.hands = hands
         self.queue = Queue(self.kind.lower(), self.reconcile)

@@ -8,7 +8,7 @@ from typing import Any
 
 from bevel_tui.records.objects import Object, get_labels
 from bevel_tui.records.pod_behaviour import ServedPort
-from bevel_tui.sandbox.workloads.behaviour_lookup import Part, workload_of
+from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
 from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
@@ -71,7 +71,9 @@ def of_pod(world: World, site: Site, pod: Object, port: int) -> Component | None
     return Component(site, pod, None, ServedPort(port, "http")) if port in declared or not declared else None
 
 
-def _with_certificate(world: World, site: Site, pod: Object, part: Part, serves: ServedPort) -> Component:
+def _with_certificate(
+    world: World, site: Site, pod: Object, part: ContainerBehaviourMatch, serves: ServedPort
+) -> Component:
     if serves.tls is None:
         return Component(site, pod, part, serves)
     name, certificate, key = serves.tls

@@ -8,10 +8,10 @@ from typing import Any
 from bevel_tui.records import address_names
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
 from bevel_tui.sandbox.clock import Clock
-from bevel_tui.sandbox.workloads.active_faults import Trouble
-from bevel_tui.sandbox.workloads.api_writes import Hands, owner_reference
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key, Queue
 
 LB_SECONDS = 1.5
@@ -19,10 +19,10 @@ LB_SECONDS = 1.5
 RETRY_SECONDS = 10.0
 #: the zone with the host names of load balancers, which contain their addresses; the test that labels the nodes adds it
 BALANCER_ZONE = "elb.example.net"
-Troubled = Callable[[MutableObject], Trouble | None]
+Troubled = Callable[[MutableObject], FaultEffect | None]
 
 
-def selected_pods(view: View, service: Object) -> list[MutableObject]:
+def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
     """The pods that a Service selects (none without a selector)."""
     selector = service["spec"].get("selector")
     if not selector:
@@ -51,7 +51,7 @@ def target_port(port: Mapping[str, Any], pod: Object) -> int | None:
 class Endpoints:
     """The endpoint controllers. They write one EndpointSlice and the older Endpoints per Service with a selector."""
 
-    def __init__(self, view: View, hands: Hands) -> None:
+    def __init__(self, view: WatchCache, hands: ClusterWriter) -> None:
         self.view = view
         self.hands = hands
         self.queue = Queue("endpoints", self.reconcile)
@@ -179,7 +179,9 @@ class LoadBalancers:
     If the nodes have the label of EKS, the Service only shows a host name.
     """
 
-    def __init__(self, view: View, hands: Hands, clock: Clock, number: int, *, trouble: Troubled | None = None) -> None:
+    def __init__(
+        self, view: WatchCache, hands: ClusterWriter, clock: Clock, number: int, *, trouble: Troubled | None = None
+    ) -> None:
         self.view = view
         self.hands = hands
         self.clock = clock

@@ -16,9 +16,9 @@ from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.sandbox.workloads.active_faults import Troubles
-from bevel_tui.sandbox.workloads.api_writes import Hands
-from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue, Part
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
+from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue, ContainerBehaviourMatch
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 L = TypeVar("L")
 
@@ -61,8 +61,8 @@ class Site:
     name: str
     number: int
     client: KubeClient
-    view: View
-    hands: Hands
+    view: WatchCache
+    hands: ClusterWriter
     logs: LogSink
     errands: Errands = field(default_factory=Errands)
     #: the scheduler's decisions, by the uid of a pod
@@ -75,7 +75,7 @@ class Component:
 
     site: Site
     pod: Object
-    part: Part | None
+    part: ContainerBehaviourMatch | None
     serves: ServedPort
     certificate: bytes | None = None
     key: bytes | None = None

@@ -12,9 +12,9 @@ from aiohttp import web
 
 from bevel_tui.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.sandbox.apiserver.logs import Logs, send_log
-from bevel_tui.sandbox.server_certificates import Authority
-from bevel_tui.sandbox.workloads.api_writes import Hands, insist
+from bevel_tui.sandbox.apiserver.logs import LogStore, send_log
+from bevel_tui.sandbox.server_certificates import CertificateAuthority
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, insist
 from bevel_tui.sandbox.workloads.deployments import DaemonSets, Deployments, ReplicaSets
 from bevel_tui.sandbox.workloads.jobs import Jobs
 from bevel_tui.sandbox.workloads.nodes import create_nodes, keep_alive, node_addresses
@@ -23,7 +23,7 @@ from bevel_tui.sandbox.workloads.services import Endpoints, LoadBalancers
 from bevel_tui.sandbox.workloads.shared_state import LogSink, Site, World
 from bevel_tui.sandbox.workloads.statefulsets import StatefulSets
 from bevel_tui.sandbox.workloads.volumes import Volumes
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 
 def log_sink(client: KubeClient) -> LogSink:
@@ -54,12 +54,12 @@ class Simulator:
 
     def __init__(self, world: World, name: str, number: int, client: KubeClient, *, controllers: bool = True) -> None:
         client.manager = "bevel-tui-simulator"
-        view = View(client)
+        view = WatchCache(client)
         self.world = world
         #: the endpoint from which a real API server reads logs
         self._kubelets = None if controllers else KubeletApi(view)
         sink = log_sink(client) if self._kubelets is None else self._kubelets.write
-        self.site = Site(name, number, client, view, Hands(client, view), sink)
+        self.site = Site(name, number, client, view, ClusterWriter(client, view), sink)
         self.controllers = controllers
         self._tasks: list[asyncio.Task[None]] = []
         self._kubelet: Kubelet | None = None
@@ -122,8 +122,8 @@ class KubeletApi:
     A simulated API server keeps the logs itself. A real one only knows the address of a node's kubelet.
     """
 
-    def __init__(self, view: View) -> None:
-        self.logs = Logs()
+    def __init__(self, view: WatchCache) -> None:
+        self.logs = LogStore()
         self._view = view
         self._runner: web.AppRunner | None = None
         view.listen(["Pod"], self._handle_pod)
@@ -134,7 +134,7 @@ class KubeletApi:
         app.router.add_get("/containerLogs/{namespace}/{pod}/{container}", self._answer_log)
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)
         await self._runner.setup()
-        context = Authority("bevel-tui simulated kubelets").server_context(list(addresses))
+        context = CertificateAuthority("bevel-tui simulated kubelets").server_context(list(addresses))
         port = 0
         for address in addresses:
             await web.TCPSite(self._runner, address, port, ssl_context=context).start()

@@ -6,10 +6,10 @@ import copy
 
 from bevel_tui.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, get_labels, get_status
-from bevel_tui.sandbox.workloads.api_writes import Hands, owner_reference
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.pod_templates import Controller, create_pod, dependents, template_hash
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key
 
 REVISION = "controller-revision-hash"
@@ -21,7 +21,7 @@ class StatefulSets(Controller):
     kind = "StatefulSet"
     dependent = "Pod"
 
-    def __init__(self, view: View, hands: Hands) -> None:
+    def __init__(self, view: WatchCache, hands: ClusterWriter) -> None:
         super().__init__(view, hands)
         view.listen(["PersistentVolumeClaim"], self._claim)
 

@@ -8,10 +8,10 @@ from typing import Any
 from bevel_tui.records.objects import MutableObject, Object, get_annotations, get_status
 from bevel_tui.records.quantities import quantity
 from bevel_tui.sandbox.clock import Clock
-from bevel_tui.sandbox.workloads.active_faults import Trouble
-from bevel_tui.sandbox.workloads.api_writes import Hands
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names
-from bevel_tui.sandbox.workloads.watch_cache import View
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 from bevel_tui.sandbox.workloads.work_queue import Key, Queue
 
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
@@ -32,7 +32,7 @@ COMPONENT = "persistentvolume-controller"
 BIND_SECONDS = 0.2
 #: seconds between retries of a provisioner that fails
 RETRY_SECONDS = 10.0
-Troubled = Callable[[MutableObject], Trouble | None]
+Troubled = Callable[[MutableObject], FaultEffect | None]
 
 
 class Volumes:
@@ -40,7 +40,13 @@ class Volumes:
     plane binds."""
 
     def __init__(
-        self, view: View, hands: Hands, clock: Clock, *, binder: bool = True, trouble: Troubled | None = None
+        self,
+        view: WatchCache,
+        hands: ClusterWriter,
+        clock: Clock,
+        *,
+        binder: bool = True,
+        trouble: Troubled | None = None,
     ) -> None:
         self.view = view
         self.hands = hands

@@ -74,7 +74,7 @@ def _resource_version(obj: Object) -> int:
         return 0
 
 
-class View:
+class WatchCache:
     """The cache of one cluster, with notifications of changes. Call `start` before use and `stop` at the end."""
 
     def __init__(self, client: KubeClient) -> None:

@@ -9,7 +9,7 @@ from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.widgets import dialog
-from bevel_tui.ui.widgets.dialog import Answer, Dialog
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 from bevel_tui.views.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
@@ -17,7 +17,7 @@ from bevel_tui.views.state_labels import clean
 if TYPE_CHECKING:
     from textual.screen import Screen
 
-    from bevel_tui.ui.dashboard.snapshot_source import Source
+    from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
     from bevel_tui.ui.deployment.session import Session
 
 #: deploys the network of this name again, on a screen of its own. None if the caller cannot deploy
@@ -47,7 +47,7 @@ def _name_action(action: Action) -> str:
     return f"{'Deploy the network again' if is_whole_network else _NAMES[action.kind]}: {action.name}"
 
 
-def offer_actions(screen: Screen[None], source: Source, about: Subject, retry: Retry | None) -> None:
+def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject, retry: Retry | None) -> None:
     """Let the user choose and confirm an action for an object or a finding, then carry it out. Without possible actions,
     say so."""
     if source.readonly:
@@ -61,14 +61,16 @@ def offer_actions(screen: Screen[None], source: Source, about: Subject, retry: R
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
     if advice and not actions:
-        screen.app.push_screen(Dialog("Another program manages this release", advice, (Answer("close", "Close", "c"),)))
+        screen.app.push_screen(
+            Dialog("Another program manages this release", advice, (DialogButton("close", "Close", "c"),))
+        )
         return
     if not actions:
         screen.notify("No action is available for this object. Follow the remedy instead.")
         return
     letters = iter("123456789")
     answers = tuple(
-        Answer(str(number), clean(_name_action(action)), next(letters)) for number, action in enumerate(actions)
+        DialogButton(str(number), clean(_name_action(action)), next(letters)) for number, action in enumerate(actions)
     )
 
     def chosen(answer: str | None) -> None:
@@ -88,7 +90,7 @@ def offer_actions(screen: Screen[None], source: Source, about: Subject, retry: R
 
 async def _preview_repair(
     screen: Screen[None],
-    source: Source,
+    source: SnapshotSource,
     action: Action,
     retry: Retry | None,
     preview: Callable[[str], Awaitable[list[str]]],
@@ -102,7 +104,7 @@ async def _preview_repair(
 
 
 def _confirm_action(
-    screen: Screen[None], source: Source, action: Action, retry: Retry | None, effects: Sequence[str] = ()
+    screen: Screen[None], source: SnapshotSource, action: Action, retry: Retry | None, effects: Sequence[str] = ()
 ) -> None:
     async def carry_out() -> None:
         result = await source.act(action)
@@ -123,19 +125,23 @@ def _confirm_action(
     if command := shorten_command(action.command):
         text += "\n\nThe equivalent command:\n  " + clean(command)
     screen.app.push_screen(
-        Dialog(clean(action.title), text, (Answer("not", "Not now", "n"), Answer("do", "Do it", "d", danger=True))),
+        Dialog(
+            clean(action.title),
+            text,
+            (DialogButton("not", "Not now", "n"), DialogButton("do", "Do it", "d", danger=True)),
+        ),
         answered,
     )
 
 
-def extend_run(screen: Screen[None], source: Source, runs: Sequence[Session]) -> None:
+def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Session]) -> None:
     """Ask how much more time a run of this process gets. Runs of other processes cannot be changed from here."""
     if source.readonly:
         screen.notify("The dashboard was started with --readonly and cannot make changes.", severity="warning")
         return
     run = next((run for run in reversed(runs) if run.running and run.view.finished is None), None)
     if run is None:
-        screen.app.push_screen(Dialog("More time", _ANOTHER, (Answer("close", "Close", "c"),)))
+        screen.app.push_screen(Dialog("More time", _ANOTHER, (DialogButton("close", "Close", "c"),)))
         return
 
     def answered(answer: str | None) -> None:

@@ -19,7 +19,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.text.text_files import replace_file
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.cli_callbacks import Tools
+from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.yaml_text import yaml_content
@@ -44,7 +44,7 @@ class AdoptionScreen(BaseScreen):
         Binding("r", "read", "Read again", id="adopt.read", tooltip="Read the clusters again"),
     ]
 
-    def __init__(self, tools: Tools, known: Collection[tuple[str, str]] = ()) -> None:
+    def __init__(self, tools: CliCallbacks, known: Collection[tuple[str, str]] = ()) -> None:
         super().__init__()
         self._tools, self._known = tools, known
         self._found: Sequence[RunningNetwork] = ()
@@ -135,7 +135,7 @@ class AdoptedScreen(BaseScreen):
         ),
     ]
 
-    def __init__(self, tools: Tools, adopted: Adopted) -> None:
+    def __init__(self, tools: CliCallbacks, adopted: Adopted) -> None:
         super().__init__()
         self._tools, self._adopted = tools, adopted
         self._saved: Path | None = None

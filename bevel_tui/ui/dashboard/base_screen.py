@@ -13,9 +13,9 @@ from textual.binding import Binding, BindingType
 from bevel_tui.records.shell import kubectl
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import Retry, extend_run
-from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, Source
-from bevel_tui.ui.palette import Command
-from bevel_tui.views.objects import Subject
+from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
+from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -34,9 +34,9 @@ INSPECT = (
 )
 
 
-def subject_of(finding: Finding) -> Subject:
+def subject_of(finding: Finding) -> ScreenSubject:
     """The object of a finding."""
-    return Subject(finding.cluster, finding.kind, finding.namespace, finding.name)
+    return ScreenSubject(finding.cluster, finding.kind, finding.namespace, finding.name)
 
 
 class SourceScreen(BaseScreen):
@@ -50,7 +50,7 @@ class SourceScreen(BaseScreen):
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by a letter"),
     ]
 
-    def __init__(self, source: Source, *, retry: Retry | None = None) -> None:
+    def __init__(self, source: SnapshotSource, *, retry: Retry | None = None) -> None:
         super().__init__()
         self.source = source
         self.retry = retry
@@ -85,11 +85,11 @@ class SourceScreen(BaseScreen):
         """The cluster and namespace of the screen, for the shell."""
         return None
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """Clusters, organizations, findings and objects."""
         return self.source.navigator.list_places(self) if self.source.navigator is not None else ()
 
-    def selected_subject(self) -> Subject | None:
+    def selected_subject(self) -> ScreenSubject | None:
         """The object of the selected row, for the keys y, d and l."""
         return None
 
@@ -101,10 +101,10 @@ class SourceScreen(BaseScreen):
         elif self.source.navigator is not None and not self.source.navigator.open_object(self, subject, tab):
             self.notify(f"A {clean(subject.kind)} has no YAML, events or logs of its own.")
 
-    def commands(self) -> Iterable[Command]:
+    def commands(self) -> Iterable[PaletteCommand]:
         """Palette commands, in addition to the keys."""
-        yield Command("Check now", "Run the reachability checks again", self.action_checks)
-        yield Command("Extend a run's time limit", "Extend a run's time limit", self.more_time)
+        yield PaletteCommand("Check now", "Run the reachability checks again", self.action_checks)
+        yield PaletteCommand("Extend a run's time limit", "Extend a run's time limit", self.more_time)
 
     def more_time(self) -> None:
         """Ask how much more time the current run gets."""

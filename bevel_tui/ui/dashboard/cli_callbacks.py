@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Tools:
+class CliCallbacks:
     """- `find`: the networks in the clusters that others deployed. Raises BevelError.
     - `watch`: the dashboard of one network.
     - `test_paths`: starts a short-lived pod in each cluster of a network, and returns its checks of the connections

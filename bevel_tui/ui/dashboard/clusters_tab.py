@@ -11,7 +11,7 @@ from textual.widgets import DataTable, Static
 
 from bevel_tui.diagnosis.health.judge import judge_links
 from bevel_tui.ui.dashboard.check_screen import CheckScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, matrix
@@ -21,7 +21,7 @@ from bevel_tui.views.state_labels import clean, plural
 class ClustersTab(Vertical):
     """Clusters and their organizations, and the selected row in words."""
 
-    def __init__(self, source: Source) -> None:
+    def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="places")
         self._source = source
 
@@ -56,7 +56,7 @@ class ClustersTab(Vertical):
 class ConnectionsTab(Vertical):
     """A cell for each direction between two clusters."""
 
-    def __init__(self, source: Source) -> None:
+    def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="matrix")
         self._source = source
 

@@ -11,11 +11,11 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.views.findings import finding_lines
-from bevel_tui.views.objects import Subject
+from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
 from bevel_tui.views.text_width import Canvas
 
@@ -31,13 +31,13 @@ class FindingScreen(SourceScreen):
         Binding("u", "root", "Root cause", id="dashboard.root", tooltip="Show the cause of this finding"),
     ]
 
-    def __init__(self, source: Source, finding: Finding, *, retry: Retry | None = None) -> None:
+    def __init__(self, source: SnapshotSource, finding: Finding, *, retry: Retry | None = None) -> None:
         super().__init__(source, retry=retry)
         self.finding = finding
         self.over = False
 
     def body(self) -> ComposeResult:
-        box = Lines(id="finding", classes="panel")
+        box = LinesWidget(id="finding", classes="panel")
         box.border_title = clean(self.finding.code)
         yield with_help(box, "Press a for actions, o for the object, or u for the root cause.")
 
@@ -54,7 +54,7 @@ class FindingScreen(SourceScreen):
         self._show_finding()
 
     def _show_finding(self) -> None:
-        box = self.query_one("#finding", Lines)
+        box = self.query_one("#finding", LinesWidget)
         box.show(finding_lines(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
 
     def on_lines_resized(self) -> None:
@@ -66,7 +66,7 @@ class FindingScreen(SourceScreen):
         if self.source.snapshot is not None:
             offer_actions(self, self.source, self.finding, self.retry)
 
-    def selected_subject(self) -> Subject:
+    def selected_subject(self) -> ScreenSubject:
         """The object of the finding."""
         return subject_of(self.finding)
 

@@ -11,7 +11,7 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.ui.widgets.outline import Branch, Outline
+from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, glyph, plural, style
@@ -47,12 +47,12 @@ class Findings(Outline[Finding]):
             max((cell_len(_name_places(group)) for group in groups), default=0),
         )
 
-        def make_branch(group: Sequence[Finding], depth: int = 0) -> Branch[Finding]:
+        def make_branch(group: Sequence[Finding], depth: int = 0) -> OutlineBranch[Finding]:
             first = group[0]
             members = group if len(group) > 1 else diagnosis.consequences(first)
             below = tuple(make_branch([member], depth + 1) for member in members)
             label = finding_label(group, widths, room - 2 * depth)
-            return Branch((first.id, len(group) > 1), label if below else Text("  ") + label, first, below)
+            return OutlineBranch((first.id, len(group) > 1), label if below else Text("  ") + label, first, below)
 
         self.fill([make_branch(group) for group in groups])
 

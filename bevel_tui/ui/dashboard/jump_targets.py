@@ -12,8 +12,8 @@ from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.kind_screen import KindScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
-from bevel_tui.ui.palette import Command
-from bevel_tui.views.objects import Subject
+from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ _NUMEROUS = frozenset(
 )
 
 
-def open_object(screen: SourceScreen, subject: Subject, tab: Tab) -> bool:
+def open_object(screen: SourceScreen, subject: ScreenSubject, tab: Tab) -> bool:
     """Show a tab of an object. Return False if the object has no screen."""
     if subject.kind not in OBJECTS:
         return False
@@ -51,12 +51,12 @@ def open_object(screen: SourceScreen, subject: Subject, tab: Tab) -> bool:
     return True
 
 
-def list_places(screen: SourceScreen) -> Iterator[Command]:
+def list_places(screen: SourceScreen) -> Iterator[PaletteCommand]:
     """The places, from general to specific."""
     source, retry = screen.source, screen.retry
 
-    def place(title: str, words: str, open_screen: Callable[[], Screen[None]]) -> Command:
-        return Command(clean(title), clean(words), lambda: screen.app.push_screen(open_screen()))
+    def place(title: str, words: str, open_screen: Callable[[], Screen[None]]) -> PaletteCommand:
+        return PaletteCommand(clean(title), clean(words), lambda: screen.app.push_screen(open_screen()))
 
     for cluster in source.overview.clusters if source.overview is not None else ():
         for organization in cluster.organizations:
@@ -81,12 +81,12 @@ def list_places(screen: SourceScreen) -> Iterator[Command]:
         yield place(f"{subject.kind} {subject.name}", words, partial(ObjectScreen, source, *subject, retry=retry))
 
 
-def _list_objects(screen: SourceScreen) -> list[Subject]:
+def _list_objects(screen: SourceScreen) -> list[ScreenSubject]:
     snapshot = screen.source.snapshot
     subjects = []
     for cluster in snapshot.clusters if snapshot is not None else ():
         for kind in OBJECTS & cluster.objects.keys():
             for observed_object in cluster.of(kind):
                 meta = get_metadata(observed_object)
-                subjects.append(Subject(cluster.cluster, kind, meta.get("namespace"), str(meta.get("name"))))
+                subjects.append(ScreenSubject(cluster.cluster, kind, meta.get("namespace"), str(meta.get("name"))))
     return sorted(subjects, key=lambda s: (s.kind in _NUMEROUS, s.kind, s.cluster, s.namespace or "", s.name))

@@ -12,11 +12,11 @@ from bevel_tui.records.objects import get_metadata, get_status
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views import object_health
-from bevel_tui.views.objects import Subject
+from bevel_tui.views.objects import ScreenSubject
 
 
 class KindScreen(SourceScreen):
@@ -25,10 +25,10 @@ class KindScreen(SourceScreen):
     heading = "Objects"
     BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
 
-    def __init__(self, source: Source, kind: str, *, retry: Retry | None = None) -> None:
+    def __init__(self, source: SnapshotSource, kind: str, *, retry: Retry | None = None) -> None:
         super().__init__(source, retry=retry)
         self._kind = kind
-        self._subjects: dict[str, Subject] = {}
+        self._subjects: dict[str, ScreenSubject] = {}
 
     def body(self) -> ComposeResult:
         table = Table(id="kind", panel=True, sortable=True)
@@ -46,7 +46,7 @@ class KindScreen(SourceScreen):
         for cluster in snapshot.clusters:
             for observed in cluster.of(self._kind):
                 meta = get_metadata(observed)
-                subject = Subject(cluster.cluster, self._kind, meta.get("namespace"), str(meta.get("name")))
+                subject = ScreenSubject(cluster.cluster, self._kind, meta.get("namespace"), str(meta.get("name")))
                 state, details = object_health.health({**observed, "kind": self._kind})
                 is_over = self._kind == "Pod" and get_status(observed).get("phase") == "Succeeded"
                 state_text = plain_cell("- completed", "dim") if is_over else state_cell(state)
@@ -57,7 +57,7 @@ class KindScreen(SourceScreen):
         table.border_title = f"{self._kind} ({len(rows)})"
         table.fill(sorted(rows, key=lambda row: (row[1][0].style == "dim", row[0])))
 
-    def selected_subject(self) -> Subject | None:
+    def selected_subject(self) -> ScreenSubject | None:
         return self._subjects.get(self.query_one(Table).selected_key or "")
 
     def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:

@@ -25,8 +25,8 @@ from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.question_dialog import Question, QuestionDialog
+from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.ledger_explorer import (
     LedgerView,
@@ -258,7 +258,7 @@ class LedgerScreen(BaseScreen):
             if answers is not None:
                 self.run_worker(self._open_entry(answers[0]), name="find", group="find", exclusive=True)
 
-        question = Question(
+        question = DialogQuestion(
             "Block number, or hash of a block or transaction", self.query_one("#ledger-blocks", Table).pattern
         )
         text = "The nodes are asked for entries that are older than the list."
@@ -325,7 +325,7 @@ class EntryScreen(BaseScreen):
         self._entry, self._network_name, self._simulated = entry, network, simulated
 
     def body(self) -> ComposeResult:
-        box = Lines(id="ledger-entry", classes="panel")
+        box = LinesWidget(id="ledger-entry", classes="panel")
         box.border_title = f"Block {self._entry.number}" if isinstance(self._entry, LedgerBlock) else "Transaction"
         yield with_help(box, "Press y to copy the hash or all details. Press Esc to go back.")
 
@@ -336,7 +336,7 @@ class EntryScreen(BaseScreen):
 
     def on_lines_resized(self) -> None:
         """Wrap the lines for the width."""
-        box = self.query_one("#ledger-entry", Lines)
+        box = self.query_one("#ledger-entry", LinesWidget)
         canvas = Canvas(box.room)
         lines: list[Line] = []
         for label, value in list_details(self._entry):

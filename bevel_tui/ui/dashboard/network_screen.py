@@ -8,11 +8,11 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.action_dialog import Retry
 from bevel_tui.ui.dashboard.base_screen import SourceScreen
-from bevel_tui.ui.dashboard.cli_callbacks import Tools
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import Answer, Dialog
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 from bevel_tui.views.assistant_text import write_prompt
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.state_labels import clean
@@ -21,7 +21,7 @@ from bevel_tui.views.state_labels import clean
 class NetworkScreen(SourceScreen):
     """A screen on which one network is selected. Subclasses bind the actions, and define `name_selected_network`."""
 
-    def __init__(self, source: Source, *, retry: Retry | None, tools: Tools | None) -> None:
+    def __init__(self, source: SnapshotSource, *, retry: Retry | None, tools: CliCallbacks | None) -> None:
         super().__init__(source, retry=retry)
         source.manage = self._manage_place if tools is not None and tools.setup is not None else None
         self._tools = tools
@@ -64,7 +64,7 @@ class NetworkScreen(SourceScreen):
         """List the actions on the selected network."""
         overview = self.source.overview
         answers = [
-            Answer(str(index), verb.tooltip, "+" if verb.key == "plus" else verb.key)
+            DialogButton(str(index), verb.tooltip, "+" if verb.key == "plus" else verb.key)
             for index, verb in enumerate(VERBS)
         ]
 
@@ -121,7 +121,7 @@ class NetworkScreen(SourceScreen):
                 self.run_worker(run_test(), name="paths", group="paths", exclusive=True)
 
         text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
-        answers = (Answer("not", "Not now", "n"), Answer("test", "Test", "t"))
+        answers = (DialogButton("not", "Not now", "n"), DialogButton("test", "Test", "t"))
         self.app.push_screen(Dialog("Test the connections between the clusters?", text, answers), answered)
 
     def action_ledger(self) -> None:

@@ -15,11 +15,11 @@ from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.outline import Branch, Outline
-from bevel_tui.views.objects import Subject
-from bevel_tui.views.overview import Place, belongs
+from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
+from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.overview import OverviewPlace, belongs
 from bevel_tui.views.release_tree import ObjectRow, ReleaseRow, releases
 from bevel_tui.views.state_labels import clean, glyph, style, word
 
@@ -35,13 +35,13 @@ class PlaceScreen(SourceScreen):
         *INSPECT,
     ]
 
-    def __init__(self, source: Source, place: Place, *, retry: Retry | None = None) -> None:
+    def __init__(self, source: SnapshotSource, place: OverviewPlace, *, retry: Retry | None = None) -> None:
         super().__init__(source, retry=retry)
         self.place = place
         self._shown: tuple[ReleaseRow, ...] | None = None
 
     def body(self) -> ComposeResult:
-        tree: Outline[Subject] = Outline("releases", id="releases")
+        tree: Outline[ScreenSubject] = Outline("releases", id="releases")
         tree.add_class("panel")
         tree.border_title = "Releases and objects"
         yield with_help(
@@ -75,12 +75,16 @@ class PlaceScreen(SourceScreen):
         width = max((len(_release_name(row, several)) for row in rows), default=0)
         branches = []
         for row in rows:
-            release = Subject(self.place.cluster, "Release", row.namespace, row.name or "")
+            release = ScreenSubject(self.place.cluster, "Release", row.namespace, row.name or "")
             names = max((len(f"{obj.kind} {obj.name}") for obj in row.objects), default=0)
-            objects = [(Subject(self.place.cluster, obj.kind, obj.namespace, obj.name), obj) for obj in row.objects]
-            below = tuple(Branch(subject, _object_text(obj, min(names, 60)), subject) for subject, obj in objects)
+            objects = [
+                (ScreenSubject(self.place.cluster, obj.kind, obj.namespace, obj.name), obj) for obj in row.objects
+            ]
+            below = tuple(
+                OutlineBranch(subject, _object_text(obj, min(names, 60)), subject) for subject, obj in objects
+            )
             label = _release_text(row, several, width)
-            branches.append(Branch(release, label, release, below, expanded=row.health.state != "ok"))
+            branches.append(OutlineBranch(release, label, release, below, expanded=row.health.state != "ok"))
         self.query_one("#releases", Outline).fill(branches)
 
     def on_tree_node_selected(self, event: Tree.NodeSelected) -> None:  # type: ignore[type-arg]
@@ -88,26 +92,26 @@ class PlaceScreen(SourceScreen):
         data = event.node.data
         if event.control.id == "place-findings" and data is not None:
             self.app.push_screen(FindingScreen(self.source, data, retry=self.retry))
-        elif isinstance(data, Subject) and data.kind in OBJECTS:
+        elif isinstance(data, ScreenSubject) and data.kind in OBJECTS:
             self.app.push_screen(ObjectScreen(self.source, *data, retry=self.retry))
 
-    def selected_subject(self) -> Subject | None:
+    def selected_subject(self) -> ScreenSubject | None:
         """The selected object. For a release, its first workload; for a finding, its object."""
         tree = self.query_one("#releases", Tree)
         findings = self.query_one("#place-findings", Findings)
         if findings.has_focus and findings.cursor_node is not None and findings.cursor_node.data is not None:
             return subject_of(findings.cursor_node.data)
         node = tree.cursor_node
-        if node is None or not isinstance(node.data, Subject) or node.data.kind != "Release":
+        if node is None or not isinstance(node.data, ScreenSubject) or node.data.kind != "Release":
             return node.data if node is not None else None
-        objects = [child.data for child in node.children if isinstance(child.data, Subject)]
+        objects = [child.data for child in node.children if isinstance(child.data, ScreenSubject)]
         workloads = [subject for kind in _WORKLOADS for subject in objects if subject.kind == kind]
         return next(iter([*workloads, *objects]), None)
 
     def action_act(self) -> None:
         """Choose an action for the selected row."""
         node = self.query_one("#releases", Tree).cursor_node
-        if self.source.snapshot is not None and node is not None and isinstance(node.data, Subject):
+        if self.source.snapshot is not None and node is not None and isinstance(node.data, ScreenSubject):
             offer_actions(self, self.source, node.data, self.retry)
 
     def where(self) -> tuple[str, str | None] | None:

@@ -23,7 +23,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, subject_of
-from bevel_tui.ui.dashboard.cli_callbacks import Tools
+from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, ConnectionsTab, describe_place, find_row
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings, group_by_cause
@@ -31,19 +31,19 @@ from bevel_tui.ui.dashboard.findings_tab import FindingsTab
 from bevel_tui.ui.dashboard.network_screen import NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.dashboard.verdict_lines import draw_verdicts
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import Hint, with_help
 from bevel_tui.ui.network_keys import VERBS
-from bevel_tui.ui.palette import Command
+from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.views.certificates import remaining
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.node_rows import NodeRow
-from bevel_tui.views.objects import Subject
+from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.state_labels import glyph
 from bevel_tui.views.time_formats import time_of_day
@@ -83,7 +83,9 @@ class DashboardScreen(NetworkScreen):
         Binding("t", "test_paths", "Test connections", id="dashboard.test", show=False, tooltip="Test the connections from a pod in each cluster"),
     ]  # fmt: skip
 
-    def __init__(self, source: Source, *, retry: Retry | None = None, tools: Tools | None = None) -> None:
+    def __init__(
+        self, source: SnapshotSource, *, retry: Retry | None = None, tools: CliCallbacks | None = None
+    ) -> None:
         super().__init__(source, retry=retry, tools=tools)
         source.navigator = jump_targets
         self._tab = "findings"
@@ -245,7 +247,7 @@ class DashboardScreen(NetworkScreen):
             return row.place.network
         return next(iter(overview.networks), "") if overview is not None else ""
 
-    def selected_subject(self) -> Subject | None:
+    def selected_subject(self) -> ScreenSubject | None:
         """The workload of the selected node, or the object of the selected finding."""
         finding, node = self._find_selected_finding(), self.query_one(NodesTab).selected
         if self._tab != "nodes" and finding is not None:
@@ -294,15 +296,15 @@ class DashboardScreen(NetworkScreen):
         if (finding := self._find_selected_finding()) is not None:
             offer_actions(self, self.source, finding, self.retry)
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """The tabs and pages of the dashboard, then its clusters, organizations, findings and objects."""
         for tab, title in _TABS.items():
-            yield Command(title, "tab", partial(self.action_tab, tab))
+            yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
         for action, title in (
             ("ledger", "Ledger"),
             ("connect", "Connection data"),
             ("adopt", "Adopt a network"),
         ):
             if self.check_action(action, ()):
-                yield Command(title, "page", getattr(self, f"action_{action}"))
+                yield PaletteCommand(title, "page", getattr(self, f"action_{action}"))
         yield from super().places()

@@ -26,9 +26,9 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.shell import quoted
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.palette import Command
+from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
-from bevel_tui.views.dashboard_changes import Entry, changes
+from bevel_tui.views.dashboard_changes import ChangeEntry, changes
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
@@ -75,14 +75,14 @@ class Watch(Protocol):
 class Navigator(Protocol):
     """Opens screens of the dashboard for other ones, which do not import them."""
 
-    def list_places(self, screen: Any) -> Iterable[Command]:
+    def list_places(self, screen: Any) -> Iterable[PaletteCommand]:
         """Return the places that `:` offers on a screen."""
 
-    def open_object(self, screen: Any, subject: objects.Subject, tab: Any) -> bool:
+    def open_object(self, screen: Any, subject: objects.ScreenSubject, tab: Any) -> bool:
         """Show a tab of an object. Return False if the object has no screen."""
 
 
-class Source:
+class SnapshotSource:
     """Follows a watch. `run` opens and closes it; `act` carries out a confirmed action."""
 
     def __init__(
@@ -111,7 +111,7 @@ class Source:
         self.snapshot: Snapshot | None = None
         self.diagnosis = Diagnosis()
         self.overview: Overview | None = None
-        self.timeline: deque[Entry] = deque(maxlen=KEPT)
+        self.timeline: deque[ChangeEntry] = deque(maxlen=KEPT)
         self.usage = UsageHistory()
         self.revision = self.usage_revision = 0
         self.problem: BevelError | None = None
@@ -222,7 +222,7 @@ class Source:
         except BevelError as error:
             result = ActionDone(ok=False, message=error.message)
         self.timeline.append(
-            Entry(
+            ChangeEntry(
                 self._clock(), action.cluster, "ok" if result.ok else "failed", f"you: {action.title} {result.message}"
             )
         )

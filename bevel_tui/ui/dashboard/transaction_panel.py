@@ -15,8 +15,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.shell import quoted
 from bevel_tui.ui.widgets.dialog import show_error
-from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.question_dialog import Question, QuestionDialog
+from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
 from bevel_tui.views import text_width
 from bevel_tui.views.ledger_explorer import count_arrivals, format_json_value
 from bevel_tui.views.state_labels import Line, clean, glyph, style
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-class TransactionPanel(Lines):
+class TransactionPanel(LinesWidget):
     """Asks for a call, sends it and shows what happens. It is hidden until the first call."""
 
     DEFAULT_CSS = "TransactionPanel { display: none; }"
@@ -49,7 +49,7 @@ class TransactionPanel(Lines):
         except BevelError as error:
             show_error(self.app, error)
             return
-        question = Question(
+        question = DialogQuestion(
             "Contract, function and arguments", self._typed, "empty: a test transaction that changes no data"
         )
         dialog = QuestionDialog(

@@ -20,9 +20,9 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.palette import Command
-from bevel_tui.ui.widgets.dialog import Answer, Dialog, ask_minutes
-from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, ask_minutes
+from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views import run_panels
@@ -130,14 +130,14 @@ class DeployScreen(BaseScreen):
         return self._run
 
     def body(self) -> ComposeResult:
-        yield Lines(id="progress")
+        yield LinesWidget(id="progress")
         yield with_help(NetworkMap(marks_first=False), _MAP)
         with Container(id="panels"):
             yield RunTree(id="tree", classes="panel")
             with Vertical(id="side"):
-                yield with_help(Lines(id="needs"), _NEEDS)
+                yield with_help(LinesWidget(id="needs"), _NEEDS)
                 yield with_help(
-                    Lines(id="activity"),
+                    LinesWidget(id="activity"),
                     "The steps that run now, then the finished ones. Press s for all steps.",
                 )
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
@@ -202,7 +202,7 @@ class DeployScreen(BaseScreen):
         tree.show_run(view, current_time)
         header = self.header
         header.network, header.simulated = self.session.network, bool(view.simulated)
-        progress = self.query_one("#progress", Lines)
+        progress = self.query_one("#progress", LinesWidget)
         lines = draw_progress(view, current_time, Canvas(max(20, self.app.size.width - 2)))
         progress.styles.height = len(lines)
         progress.show(lines)
@@ -221,7 +221,7 @@ class DeployScreen(BaseScreen):
 
     def _draw_needs(self) -> int:
         """Show what the user must do, or the result. Returns the number of lines that the drawing must leave free."""
-        view, needs = self.session.view, self.query_one("#needs", Lines)
+        view, needs = self.session.view, self.query_one("#needs", LinesWidget)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
         repair_keys = self._draw_keys({"retry": "Retry", "tab('logs')": "Logs", "copy": "Copy"})
@@ -278,7 +278,7 @@ class DeployScreen(BaseScreen):
         self.query_one(NetworkMap).show_drawing(describe_run(view), most_lines)
         self.header.crumbs = ()
         self.session.control.watched = None
-        activity = self.query_one("#activity", Lines)
+        activity = self.query_one("#activity", LinesWidget)
         if activity.region.area:
             lines = list_activity(view, self._current_time(), Canvas(activity.room, activity.content_region.height))
             activity.show(lines)
@@ -432,17 +432,17 @@ class DeployScreen(BaseScreen):
                 control.finish()
 
         answers = [
-            Answer("keep", "Stop and keep everything; the next run resumes", "k"),
-            Answer("back", "Stop and remove what this run created", "r", danger=True),
-            Answer("now", "Stop within two seconds, without waiting for steps", "n", danger=True),
+            DialogButton("keep", "Stop and keep everything; the next run resumes", "k"),
+            DialogButton("back", "Stop and remove what this run created", "r", danger=True),
+            DialogButton("now", "Stop within two seconds, without waiting for steps", "n", danger=True),
         ]
         text = "Running steps finish first."
         if view.command == "destroy":
-            answers = [Answer("keep", "Stop; the next run removes the rest", "k"), answers[2]]
+            answers = [DialogButton("keep", "Stop; the next run removes the rest", "k"), answers[2]]
         if view.interrupted:
             answers, text = answers[-1:], "The run is already stopping."
         elif view.held:
-            answers.insert(0, Answer("finish", "End the run and mark it as failed", "e"))
+            answers.insert(0, DialogButton("finish", "End the run and mark it as failed", "e"))
         self.app.push_screen(Dialog("Cancel the run?", text, answers), answered)
 
     # ------------------------------------------------------------ copying
@@ -505,19 +505,19 @@ class DeployScreen(BaseScreen):
 
         self.app.push_screen(ReachScreen(self.session))
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """The steps, and the pages of the run."""
-        yield Command("Reachability", "page checks endpoints", self.action_reach)
+        yield PaletteCommand("Reachability", "page checks endpoints", self.action_reach)
         for tab, title in (("needs", "Problems"), ("step", "State"), ("events", "Events"), ("logs", "Logs")):
-            yield Command(title, "panel", partial(self.action_tab, tab))
+            yield PaletteCommand(title, "panel", partial(self.action_tab, tab))
         for step in self.session.view.steps.values():
             words = f"{step.cluster} {step.namespace or ''} {step.state}"
-            yield Command(step.label, words, partial(self._go_to, step))
+            yield PaletteCommand(step.label, words, partial(self._go_to, step))
 
-    def commands(self) -> Iterable[Command]:
+    def commands(self) -> Iterable[PaletteCommand]:
         """Palette commands that select a step by its name."""
         for step in self.session.view.steps.values():
-            yield Command(
+            yield PaletteCommand(
                 f"Go to {step.cluster}/{step.label}", f"{step.kind}, {step.state}", partial(self._go_to, step)
             )
 

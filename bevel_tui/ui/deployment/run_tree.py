@@ -10,14 +10,14 @@ from textual.geometry import Region, Size
 from textual.message import Message
 from textual.strip import Strip
 
-from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.run_outline import Row, draw, outline, urgent
+from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.views.run_outline import OutlineRow, draw, outline, urgent
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
 
-class RunTree(Lines):
+class RunTree(LinesWidget):
     """Shows a `RunView`. Posts `Chosen` when another row is selected."""
 
     help_text = (
@@ -42,7 +42,7 @@ class RunTree(Lines):
     class Chosen(Message):
         """Another row is selected."""
 
-        def __init__(self, row: Row | None) -> None:
+        def __init__(self, row: OutlineRow | None) -> None:
             super().__init__()
             self.row = row
 
@@ -51,7 +51,7 @@ class RunTree(Lines):
         self.following = True
         self._view = RunView()
         self._now = 0.0
-        self._rows: list[Row] = []
+        self._rows: list[OutlineRow] = []
         self._shut: set[str] = set()
         self._opened: set[str] = set()
         self._cursor = 0
@@ -65,7 +65,7 @@ class RunTree(Lines):
         return len(self._rows)
 
     @property
-    def chosen(self) -> Row | None:
+    def chosen(self) -> OutlineRow | None:
         """The selected row."""
         return self._rows[self._cursor] if self._cursor < len(self._rows) else None
 
@@ -191,7 +191,7 @@ class RunTree(Lines):
         self.following = True
         self.show_run(self._view, self._now)
 
-    def _set_row_open(self, row: Row, is_open: bool) -> None:
+    def _set_row_open(self, row: OutlineRow, is_open: bool) -> None:
         self.following = False
         (self._opened if is_open else self._shut).add(row.key)
         (self._shut if is_open else self._opened).discard(row.key)

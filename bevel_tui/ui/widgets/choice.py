@@ -22,7 +22,7 @@ from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
 from bevel_tui.ui.widgets.key_links import link_keys
-from bevel_tui.ui.widgets.options import Options, draw_radio
+from bevel_tui.ui.widgets.options import DescribedOptions, draw_radio
 from bevel_tui.wizard.labels import Label
 
 
@@ -214,7 +214,9 @@ class ChoiceList(ModalScreen[str | None]):
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(classes="dialog", can_focus=False):
-            yield Options(*(Option(Content(self._describe(choice).title)) for choice in self._choices), compact=True)
+            yield DescribedOptions(
+                *(Option(Content(self._describe(choice).title)) for choice in self._choices), compact=True
+            )
 
     def on_mount(self) -> None:
         self.query_one(".dialog").border_title = Content(self._heading)

@@ -15,7 +15,7 @@ from textual.widgets.option_list import Option
 
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.key_links import link_keys
-from bevel_tui.ui.widgets.options import Options
+from bevel_tui.ui.widgets.options import DescribedOptions
 
 
 class CopyDialog(ModalScreen[None]):
@@ -34,7 +34,7 @@ class CopyDialog(ModalScreen[None]):
     def compose(self) -> ComposeResult:
         with Vertical(id="copying", classes="dialog"):
             options = (Option(title, id=str(number)) for number, (title, _, _) in enumerate(self._found))
-            yield with_help(Options(*options, id="copy-what"), "Press Enter to copy the text.")
+            yield with_help(DescribedOptions(*options, id="copy-what"), "Press Enter to copy the text.")
             with VerticalScroll(id="copy-box", can_focus=False):
                 yield Static(id="copy-text")
 

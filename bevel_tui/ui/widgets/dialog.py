@@ -20,7 +20,7 @@ from bevel_tui.views.problems import format_problem, from_error
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class DialogButton:
     """One answer. Pressing `key`, a letter of the label, chooses it. `danger` marks answers that lose something."""
 
     value: str
@@ -40,7 +40,7 @@ class Dialog(ModalScreen[str | None]):
         Binding("pagedown", "page(1)", show=False, id="dialog.page-down"),
     ]
 
-    def __init__(self, title: str, text: str, answers: Sequence[Answer]) -> None:
+    def __init__(self, title: str, text: str, answers: Sequence[DialogButton]) -> None:
         super().__init__()
         self._heading, self._text, self._answers = title, text, tuple(answers)
 
@@ -92,10 +92,10 @@ class Dialog(ModalScreen[str | None]):
 def ask_minutes(text: str) -> Dialog:
     """Ask for a number of minutes by which a run or step may take longer."""
     return Dialog(
-        "More time", text, tuple(Answer(str(m), f"{m} minutes", k) for m, k in ((5, "5"), (15, "1"), (60, "6")))
+        "More time", text, tuple(DialogButton(str(m), f"{m} minutes", k) for m, k in ((5, "5"), (15, "1"), (60, "6")))
     )
 
 
 def show_error(app: App[Any], error: BevelError) -> None:
     """Show an error with its remedy."""
-    app.push_screen(Dialog("Error", format_problem(from_error(error)), (Answer("ok", "OK", "o"),)))
+    app.push_screen(Dialog("Error", format_problem(from_error(error)), (DialogButton("ok", "OK", "o"),)))

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from textual.content import Content
 from textual.css.styles import RulesMap
 
-from bevel_tui.ui.widgets.options import Entry
+from bevel_tui.ui.widgets.options import OptionEntry
 
 
-class Facts(Entry):
+class FactList(OptionEntry):
     """`heading` stands at the top unless it is empty, `facts` are pairs of label and text, `notes` are whole lines at the end."""
 
     def __init__(self, heading: Content, facts: Sequence[tuple[str, str]], notes: Sequence[Content] = ()) -> None:

@@ -26,7 +26,7 @@ from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.views.state_labels import glyph, style
 from bevel_tui.wizard.answers import Draft, Judgement
 from bevel_tui.wizard.fields import Field
-from bevel_tui.wizard.questions import Group
+from bevel_tui.wizard.questions import FieldGroup
 
 #: cells for a label and for a text field, as in wizard.tcss
 _LABEL_WIDTH, _INPUT_WIDTH = 28, 44
@@ -304,7 +304,12 @@ class Form(VerticalScroll, can_focus=False):
         """The user pressed Enter in the last field."""
 
     def __init__(
-        self, draft: Draft, groups: Sequence[Group] = (), *, skip: frozenset[YamlPath] = frozenset(), id: str = "form"
+        self,
+        draft: Draft,
+        groups: Sequence[FieldGroup] = (),
+        *,
+        skip: frozenset[YamlPath] = frozenset(),
+        id: str = "form",
     ) -> None:
         super().__init__(id=id)
         self._draft = draft
@@ -329,7 +334,7 @@ class Form(VerticalScroll, can_focus=False):
         """Show existing errors."""
         self.judge()
 
-    async def show(self, groups: Sequence[Group]) -> None:
+    async def show(self, groups: Sequence[FieldGroup]) -> None:
         """Show these groups. Rows are reused if the fields are of the same kinds as before."""
         async with self._showing:
             self._groups = tuple(groups)
@@ -373,11 +378,11 @@ class Form(VerticalScroll, can_focus=False):
             widgets.append(More(len(hidden), self._opened))
         return widgets
 
-    def _group_title(self, group: Group) -> Content:
+    def _group_title(self, group: FieldGroup) -> Content:
         note = f"  {group.note}" if group.note else ""
         return Content.assemble((group.title, "bold"), (note, "$text-muted"))
 
-    def _visible_fields(self, group: Group) -> list[Field]:
+    def _visible_fields(self, group: FieldGroup) -> list[Field]:
         return [
             f
             for f in group.fields

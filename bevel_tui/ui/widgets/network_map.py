@@ -8,14 +8,14 @@ from textual import events
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.drawing import Drawing, Part, Picture, draw
+from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.views.drawing import Drawing, DrawingPart, Picture, draw
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas
 
 
-class NetworkMap(Lines):
+class NetworkMap(LinesWidget):
     """Shows a `Drawing` in at most the given number of lines. With `steady`, it always takes all of them, so that the
     widgets below it stay in place while the drawing grows. `placeholder` stands in for an empty drawing. Without
     `marks_first`, no part is marked until the user selects one.
@@ -43,7 +43,7 @@ class NetworkMap(Lines):
     class Opened(Message):
         """The user wants to see a part."""
 
-        def __init__(self, part: Part) -> None:
+        def __init__(self, part: DrawingPart) -> None:
             super().__init__()
             self.part = part
 
@@ -54,14 +54,14 @@ class NetworkMap(Lines):
         self._top = 0
         self._drawing, self._most_lines = Drawing(), 1
         self._picture = Picture([], {})
-        self._chosen: Part | None = None
+        self._chosen: DrawingPart | None = None
         self._drawn: tuple[object, ...] = ()
 
     @property
-    def selected(self) -> Part | None:
+    def selected(self) -> DrawingPart | None:
         """The selected part: the first cluster until the user chooses another one."""
         places = self._picture.places
-        if self._chosen is not None and Part(self._chosen.cluster) in places:
+        if self._chosen is not None and DrawingPart(self._chosen.cluster) in places:
             return self._chosen
         return next(iter(places), None)
 
@@ -73,7 +73,7 @@ class NetworkMap(Lines):
     def _draw(self, *, has_focus: bool | None = None) -> None:
         canvas = self._make_canvas()
         is_marked = self.has_focus if has_focus is None else has_focus
-        first = Part(self._drawing.clusters[0].name) if self._drawing.clusters else None
+        first = DrawingPart(self._drawing.clusters[0].name) if self._drawing.clusters else None
         marked = (self.selected or first) if is_marked and (self._marks_first or self._chosen) else None
         if (self._drawing, canvas, marked) == self._drawn:
             return
@@ -90,7 +90,7 @@ class NetworkMap(Lines):
     def _make_canvas(self) -> Canvas:
         return Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)
 
-    def _lay_out(self, canvas: Canvas, marked: Part | None) -> Picture:
+    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> Picture:
         return draw(self._drawing, canvas, marked)
 
     def _take_height(self, lines: int) -> None:
@@ -116,7 +116,7 @@ class NetworkMap(Lines):
             self._draw(has_focus=True)
         return f"{len(parts)} of {len(self._picture.places)}"
 
-    def _select(self, part: Part) -> None:
+    def _select(self, part: DrawingPart) -> None:
         self._chosen = part
         self._draw()
         self.post_message(self.Selected())
@@ -129,10 +129,12 @@ class NetworkMap(Lines):
         """Select the next or previous cluster."""
         if self.selected is not None:
             self._step(
-                [part for part in self._picture.places if part.organization is None], Part(self.selected.cluster), by
+                [part for part in self._picture.places if part.organization is None],
+                DrawingPart(self.selected.cluster),
+                by,
             )
 
-    def _step(self, parts: list[Part], current: Part | None, by: int) -> None:
+    def _step(self, parts: list[DrawingPart], current: DrawingPart | None, by: int) -> None:
         if parts:
             index = parts.index(current) + by if current in parts else 0
             self._select(parts[max(0, min(index, len(parts) - 1))])

@@ -31,7 +31,7 @@ def draw_radio(title: str, help_text: str, *, is_chosen: bool) -> Content:
     )
 
 
-class Entry(Visual):
+class OptionEntry(Visual):
     """A title with a description below it. The description stays indented when it wraps."""
 
     def __init__(self, title: Content, words: Content, indent: int = 2) -> None:
@@ -65,7 +65,7 @@ class Entry(Visual):
         return self._whole(width).get_height(rules, width)
 
 
-class Options(OptionList):
+class DescribedOptions(OptionList):
     """An OptionList. The selected entry is drawn in one colour: the entries' own colours would be hard to read on the
     cursor.
     """
@@ -103,7 +103,7 @@ class Options(OptionList):
             number
             for number, option in enumerate(self.options)
             if not option.disabled
-            and is_match(option.prompt.text if isinstance(option.prompt, Entry) else str(option.prompt), pattern)
+            and is_match(option.prompt.text if isinstance(option.prompt, OptionEntry) else str(option.prompt), pattern)
         ]
         if pattern and matching:
             self.highlighted = matching[0]
@@ -123,7 +123,7 @@ class Options(OptionList):
         return Strip(Segment.apply_style(strip, post_style=RichStyle(color=bar.color)), strip.cell_length)
 
 
-class RadioList(Options):
+class RadioList(DescribedOptions):
     """A list in which the highlighted entry is the answer. `entries` are (id, title, help); one without an id is a heading."""
 
     def __init__(self, entries: Iterable[tuple[str | None, str, str]], chosen: str, *, id: str) -> None:

@@ -16,13 +16,13 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
-class Branch(Generic[T]):
+class OutlineBranch(Generic[T]):
     """A row and the rows below it. `key` identifies it in later updates; `expanded` is its state at first."""
 
     key: Hashable
     label: Text
     data: T
-    below: tuple[Branch[T], ...] = ()
+    below: tuple[OutlineBranch[T], ...] = ()
     expanded: bool = False
 
 
@@ -38,11 +38,11 @@ class Outline(Tree[T]):
         self.show_guides = False
         self.guide_depth = 2
         self.auto_expand = False
-        self._branches: tuple[Branch[T], ...] = ()
+        self._branches: tuple[OutlineBranch[T], ...] = ()
         self._pattern = ""
         self._keys: dict[int, Hashable] = {}
 
-    def fill(self, branches: Sequence[Branch[T]]) -> None:
+    def fill(self, branches: Sequence[OutlineBranch[T]]) -> None:
         """Show these rows. The cursor stays on its row, and rows stay open or closed."""
         self._branches = tuple(branches)
         open_states = {self._keys[node.id]: node.is_expanded for node in self._list_nodes() if node.id in self._keys}
@@ -60,7 +60,7 @@ class Outline(Tree[T]):
         else:
             self.cursor_line = cursor_line
 
-    def _add_branch(self, parent: TreeNode[T], branch: Branch[T], open_states: dict[Hashable, bool]) -> None:
+    def _add_branch(self, parent: TreeNode[T], branch: OutlineBranch[T], open_states: dict[Hashable, bool]) -> None:
         if branch.below:
             expanded = open_states.get(branch.key, branch.expanded)
             node = parent.add(branch.label, branch.data, expand=expanded)
@@ -85,7 +85,7 @@ class Outline(Tree[T]):
         return f"{len(self._keys)} of {_count(self._branches)}"
 
 
-def _keep_matching(branches: tuple[Branch[T], ...], pattern: str) -> list[Branch[T]]:
+def _keep_matching(branches: tuple[OutlineBranch[T], ...], pattern: str) -> list[OutlineBranch[T]]:
     """The branches that match or contain a match. These are open."""
     if not pattern:
         return list(branches)
@@ -99,5 +99,5 @@ def _keep_matching(branches: tuple[Branch[T], ...], pattern: str) -> list[Branch
     return kept_branches
 
 
-def _count(branches: tuple[Branch[T], ...]) -> int:
+def _count(branches: tuple[OutlineBranch[T], ...]) -> int:
     return sum(1 + _count(branch.below) for branch in branches)

@@ -15,7 +15,7 @@ from textual.widgets import Input, Static
 from bevel_tui.ui.widgets.key_links import link_keys
 
 
-class Question(NamedTuple):
+class DialogQuestion(NamedTuple):
     """`default` is the text with which the field begins. The answer to a `secret` question is not shown."""
 
     label: str
@@ -41,7 +41,7 @@ class QuestionDialog(ModalScreen[list[str] | None]):
         self,
         title: str,
         text: str | Content,
-        questions: Sequence[Question],
+        questions: Sequence[DialogQuestion],
         *,
         verb: str,
         find_fault: Callable[[list[str]], str | None],
@@ -104,4 +104,6 @@ def ask_consent(title: str, text: str | Content, names: Sequence[str], *, verb: 
     def find_fault(answers: list[str]) -> str | None:
         return None if set(answers[0].replace(",", " ").split()) == set(names) else f"Type exactly: {wanted}"
 
-    return QuestionDialog(title, text, [Question(f'Type "{wanted}" to confirm')], verb=verb, find_fault=find_fault)
+    return QuestionDialog(
+        title, text, [DialogQuestion(f'Type "{wanted}" to confirm')], verb=verb, find_fault=find_fault
+    )

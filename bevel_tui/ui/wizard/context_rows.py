@@ -9,7 +9,7 @@ from rich.text import Text
 from textual.content import Content
 
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.ui.widgets.facts import Facts
+from bevel_tui.ui.widgets.facts import FactList
 from bevel_tui.wizard.choices import name_gateway
 
 _STATES = {
@@ -134,7 +134,7 @@ def _installed_text(row: SurveyRow) -> str:
     return ", ".join(dict.fromkeys(parts))
 
 
-def context_details(row: SurveyRow, *, low: bool) -> Facts:
+def context_details(row: SurveyRow, *, low: bool) -> FactList:
     """The details of a context. A low terminal has fewer."""
     lines: list[tuple[str, str]] = [("server", row.server or "none")]
     if row.state == "dead":
@@ -178,4 +178,4 @@ def context_details(row: SurveyRow, *, low: bool) -> Facts:
         lines += [("TLS", "the kubeconfig disables certificate verification")]
     if low:  # the table has the others
         lines = [line for line in lines if line[0] not in ("server", "Kubernetes")]
-    return Facts(Content.styled(row.context, "bold"), [(label.ljust(26), text) for label, text in lines])
+    return FactList(Content.styled(row.context, "bold"), [(label.ljust(26), text) for label, text in lines])

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from textual.app import SuspendNotSupported
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.dialog import Answer, Dialog, show_error
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
 from bevel_tui.ui.wizard.preset_file import PresetFile, write_preset
 
 if TYPE_CHECKING:
@@ -60,7 +60,10 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
     try:
         edited = PresetFile.read(path)
     except BevelError as error:
-        answers = (Answer("again", "Edit it again", "e"), Answer("keep", "Continue with my earlier answers", "c"))
+        answers = (
+            DialogButton("again", "Edit it again", "e"),
+            DialogButton("keep", "Continue with my earlier answers", "c"),
+        )
         screen.app.push_screen(
             Dialog("The preset has errors", "\n".join((error.message, *error.details)), answers), answered
         )

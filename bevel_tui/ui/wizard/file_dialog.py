@@ -16,7 +16,7 @@ from textual.widgets import Input, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.ui.widgets.key_links import link_keys
-from bevel_tui.ui.widgets.options import Entry, Options
+from bevel_tui.ui.widgets.options import DescribedOptions, OptionEntry
 
 
 class FileDialog(ModalScreen[Path | None]):
@@ -43,7 +43,7 @@ class FileDialog(ModalScreen[Path | None]):
             yield Static("", id="said")
             if self._names:
                 yield Static(Content.styled("Or choose one", "bold"))
-                yield Options(*self._options(""), id="examples", compact=True)
+                yield DescribedOptions(*self._options(""), id="examples", compact=True)
 
     def on_mount(self) -> None:
         box = self.query_one(".dialog")
@@ -55,7 +55,7 @@ class FileDialog(ModalScreen[Path | None]):
 
     def _options(self, typed: str) -> list[Option]:
         return [
-            Option(Entry(Content.styled(name, "bold"), Content.styled(description, "$text-muted")), id=name)
+            Option(OptionEntry(Content.styled(name, "bold"), Content.styled(description, "$text-muted")), id=name)
             for name, description in self._names.items()
             if typed.lower() in f"{name} {description}".lower()
         ]
@@ -65,11 +65,11 @@ class FileDialog(ModalScreen[Path | None]):
         if self._asked is not None and self._asked != event.value.strip():
             self._asked = None
             self.query_one("#said", Static).update("")
-        for examples in self.query("#examples").results(Options):
+        for examples in self.query("#examples").results(DescribedOptions):
             examples.clear_options()
             examples.add_options(self._options(event.value) or self._options(""))
 
-    def on_option_list_option_selected(self, event: Options.OptionSelected) -> None:
+    def on_option_list_option_selected(self, event: DescribedOptions.OptionSelected) -> None:
         """Return the selected example."""
         self.dismiss(Path(event.option.id or ""))
 
@@ -79,7 +79,7 @@ class FileDialog(ModalScreen[Path | None]):
 
     def action_list(self) -> None:
         """Focus the list."""
-        for examples in self.query("#examples").results(Options):
+        for examples in self.query("#examples").results(DescribedOptions):
             examples.highlighted = 0
             self.set_focus(examples)
 

@@ -19,8 +19,8 @@ from bevel_tui.records.shell import quoted
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.widgets.choice import ChoiceList
-from bevel_tui.ui.widgets.dialog import Answer, Dialog, show_error
-from bevel_tui.ui.widgets.question_dialog import Question, QuestionDialog, ask_consent
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
+from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog, ask_consent
 from bevel_tui.ui.wizard.step import screen_of
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
@@ -48,8 +48,8 @@ def confirm_discard(app: App[Any], setup: Setup, go_on: Callable[[], None]) -> N
         go_on()
         return
     answers = (
-        Answer("keep", "Keep them, and return to them", "k"),
-        Answer("discard", "Discard them", "d", danger=True),
+        DialogButton("keep", "Keep them, and return to them", "k"),
+        DialogButton("discard", "Discard them", "d", danger=True),
     )
     text = f"The wizard has unsaved answers for {setup.draft.get(('name',))}."
 
@@ -124,7 +124,9 @@ class NetworkActions:
         if len(offered) == 1:
             open_entry(offered[0])
             return
-        answers = [Answer(str(index), table.noun.capitalize(), str(index + 1)) for index, table in enumerate(offered)]
+        answers = [
+            DialogButton(str(index), table.noun.capitalize(), str(index + 1)) for index, table in enumerate(offered)
+        ]
         self._app.push_screen(
             Dialog(f"Add to {self._network.name}", "You see the changes before anything is deployed.", answers), chosen
         )
@@ -152,7 +154,7 @@ class NetworkActions:
             )
 
         text = "The keys do not change. You see the certificates before they are renewed."
-        question = Question("Renew those that expire within this number of days", "90")
+        question = DialogQuestion("Renew those that expire within this number of days", "90")
         self._app.push_screen(
             QuestionDialog(
                 f"Renew certificates of {self._network.name}",
@@ -176,7 +178,7 @@ class NetworkActions:
         )
         if not due:
             text = listing or f"None of your certificates expires within {plural(days, 'day')}."
-            answers = (Answer("close", "Close", "c"), Answer("again", "Choose a longer period", "p"))
+            answers = (DialogButton("close", "Close", "c"), DialogButton("again", "Choose a longer period", "p"))
             self._app.push_screen(
                 Dialog("Nothing to renew", text, answers), lambda answer: self.renew() if answer == "again" else None
             )
@@ -194,7 +196,7 @@ class NetworkActions:
         screen = TaskScreen(
             "Renewal", self._network.name, command, lambda task: self._renew(task, days, due), simulated=self._simulated
         )
-        answers = (Answer("not", "Not now", "n"), Answer("renew", "Renew", "r", danger=True))
+        answers = (DialogButton("not", "Not now", "n"), DialogButton("renew", "Renew", "r", danger=True))
         dialog = Dialog(
             f"Renew {plural(len(due), 'identity', 'identities')}?", "\n\n".join(filter(None, parts)), answers
         )
@@ -232,8 +234,8 @@ class NetworkActions:
                 self._ask_about_volumes(Path(answers[0]).expanduser(), answers[1])
 
         questions = (
-            Question("Folder", f"{self._network.name}-backup"),
-            Question(
+            DialogQuestion("Folder", f"{self._network.name}-backup"),
+            DialogQuestion(
                 "Public key of age or SSH, or its file",
                 placeholder=f"empty: create the key {self._network.name}-key.txt",
             ),
@@ -272,9 +274,9 @@ class NetworkActions:
             self._app.push_screen(TaskScreen("Backup", self._network.name, command, work, simulated=self._simulated))
 
         answers = (
-            Answer("none", "Without volumes; nothing changes in the clusters", "w"),
-            Answer("copy", "Copy the volumes; each node stops for its copy", "c", danger=True),
-            Answer("snapshot", "Take VolumeSnapshots; each node stops briefly", "s", danger=True),
+            DialogButton("none", "Without volumes; nothing changes in the clusters", "w"),
+            DialogButton("copy", "Copy the volumes; each node stops for its copy", "c", danger=True),
+            DialogButton("snapshot", "Take VolumeSnapshots; each node stops briefly", "s", danger=True),
         )
         text = f"A node gets the ledger back from the other nodes. Some data, such as a CA's users, is only in its volumes in {self._describe_places()}."
         self._app.push_screen(Dialog("Save the volumes too?", text, answers), answered)
@@ -304,14 +306,14 @@ class NetworkActions:
             "Passwords become random, and the gateways stop publishing administration. "
             f"The nodes in {self._describe_places()} restart one at a time.\n\nAs a command: {self._write_command('close')}"
         )
-        answers = (Answer("not", "Not now", "n"), Answer("close", "Close it", "c", danger=True))
+        answers = (DialogButton("not", "Not now", "n"), DialogButton("close", "Close it", "c", danger=True))
         self._app.push_screen(Dialog(f"Close {self._network.name} to strangers?", text, answers), answered)
 
     def destroy(self) -> None:
         """Ask whether the data stays, let the user type the network's name, and remove the network."""
         answers = (
-            Answer("keep", "Stop it: remove the nodes, and keep the ledger data", "k"),
-            Answer("purge", "Also delete the ledger data and keys", "p", danger=True),
+            DialogButton("keep", "Stop it: remove the nodes, and keep the ledger data", "k"),
+            DialogButton("purge", "Also delete the ledger data and keys", "p", danger=True),
         )
         self._app.push_screen(
             Dialog(f"Destroy {self._network.name}", "You confirm in the next step.", answers),
@@ -350,9 +352,9 @@ class NetworkActions:
             f"As commands:\n  {self._write_command('deploy')}\n  {self._write_command('destroy', '--purge-data')}"
         )
         answers = (
-            Answer("not", "Not now", "n"),
-            Answer("resume", "Resume: deploy its last preset, with its ledger", "r"),
-            Answer("purge", "Purge: delete its ledger data and keys", "p", danger=True),
+            DialogButton("not", "Not now", "n"),
+            DialogButton("resume", "Resume: deploy its last preset, with its ledger", "r"),
+            DialogButton("purge", "Purge: delete its ledger data and keys", "p", danger=True),
         )
         self._app.push_screen(Dialog(f"{self._network.name} is stopped", text, answers), answered)
 
@@ -395,9 +397,9 @@ def restore_backup(app: App[Any], setup: Setup, network: str = "") -> None:
     backups = sorted(Path().glob(f"{network or '*'}-backup/*Z.age"), key=lambda path: path.stat().st_mtime)
     keys = sorted(Path().glob(f"{network or '*'}-key*.txt"), key=lambda path: path.stat().st_mtime)
     questions = (
-        Question("Backup of one organization", str(backups[-1]) if backups else "", "a file that ends in .age"),
-        Question("File with the private key", str(keys[-1]) if keys else ""),
-        Question("Passphrase of the key, if it has one", secret=True),
+        DialogQuestion("Backup of one organization", str(backups[-1]) if backups else "", "a file that ends in .age"),
+        DialogQuestion("File with the private key", str(keys[-1]) if keys else ""),
+        DialogQuestion("Passphrase of the key, if it has one", secret=True),
     )
     text = "Only what the cluster lacks is created."
     app.push_screen(
@@ -440,7 +442,7 @@ def _confirm_restore(
         app.push_screen(task, offer_deployment)
 
     text = f"{backup.organization} in network {backup.network}, backed up {backup.taken}, with {plural(len(backup.volumes), 'volume')}."
-    question = Question("Restore to this context", backup.context)
+    question = DialogQuestion("Restore to this context", backup.context)
     app.push_screen(
         QuestionDialog(
             "Restore?", text, [question], verb="restores", find_fault=lambda a: None if a[0] else "Type a context."

@@ -2,7 +2,7 @@
 
 The first pass asks only what has no good default, and the review offers the rest step by step.
 
-All questions go through `Ask`. `TerminalPrompts` asks on any terminal, `menu_prompts` on most; tests answer with a script.
+All questions go through `Prompter`. `TerminalPrompts` asks on any terminal, `menu_prompts` on most; tests answer with a script.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ Way = Literal["deploy", "saved", "left"]
 _ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.reach", "dns.mode"})
 
 
-class Ask(Protocol):
+class Prompter(Protocol):
     """Asks questions and prints text. Every question raises KeyboardInterrupt when the user leaves."""
 
     def say(self, text: str = "") -> None: ...
@@ -52,7 +52,7 @@ class Ask(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class WizardOutcome:
     """The result: the saved preset (`path`), whether to deploy it, and whether on simulated clusters."""
 
     way: Way
@@ -149,7 +149,7 @@ def wrap_line(line: str, hang: int | None = None) -> list[str]:
     ) or [""]
 
 
-def run(setup: Setup, ask: Ask, *, sandbox: bool) -> Outcome:
+def run(setup: Setup, ask: Prompter, *, sandbox: bool) -> WizardOutcome:
     """Ask all questions, save the preset, and offer a deployment. `sandbox`: whether simulated clusters can be offered.
 
     Raises BevelError if there is no cluster to choose, KeyboardInterrupt if the user leaves.
@@ -160,7 +160,7 @@ def run(setup: Setup, ask: Ask, *, sandbox: bool) -> Outcome:
 class PlainWizard:
     """One run of the wizard."""
 
-    def __init__(self, setup: Setup, ask: Ask, *, sandbox: bool) -> None:
+    def __init__(self, setup: Setup, ask: Prompter, *, sandbox: bool) -> None:
         self.setup = setup
         self.ask = ask
         self._offer = sandbox
@@ -169,7 +169,7 @@ class PlainWizard:
         #: fields that were asked already: two sections may share one
         self._asked: set[Any] = set()
 
-    def run(self) -> Outcome:
+    def run(self) -> WizardOutcome:
         """Ask all questions."""
         self._choose_start()
         if not self._opened:
@@ -393,7 +393,7 @@ class PlainWizard:
 
     # ------------------------------------------------------------ review
 
-    def _review_answers(self) -> Outcome | None:
+    def _review_answers(self) -> WizardOutcome | None:
         setup = self.setup
         judgement = setup.draft.judge()
         count = len(questions.SECTIONS)
@@ -417,7 +417,7 @@ class PlainWizard:
         choices.append(("leave", "Leave without saving", None))
         way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
         if way == "leave":
-            return Outcome("left")
+            return WizardOutcome("left")
         if way not in ("deploy", "save"):
             self._asked.clear()
             self.chapter(next(s for s in questions.SECTIONS if s.id == way))
@@ -426,7 +426,7 @@ class PlainWizard:
         command = setup.command() + (" --sandbox" if self._sandbox else "")
         self.ask.say(f"Saved {path}. To deploy it later:")
         self.ask.say(f"  {command}")
-        return Outcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
+        return WizardOutcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
 
     def _preset_text(self) -> str:
         """The preset as text. Comments are left out on narrow terminals."""

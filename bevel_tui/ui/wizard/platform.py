@@ -11,7 +11,7 @@ from textual.widgets import OptionList, Static
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.facts import Facts
+from bevel_tui.ui.widgets.facts import FactList
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.session import Setup
@@ -65,7 +65,7 @@ class PlatformScreen(StepScreen):
         is_tried, trials = judge_version(self.draft)
         form.note(("platform", "version"), "ok" if is_tried else "warning", trials)
         form.judge()
-        facts = Facts(Content(record.sentence), [("Upstream".ljust(26), record.maintenance)])
+        facts = FactList(Content(record.sentence), [("Upstream".ljust(26), record.maintenance)])
         self.query_one("#about", Static).update(facts)
         with_help(self.query_one(RadioList), f"{_HELP}\n\n{record.title} needs {record.needs}.")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.views.drawing import Drawing, Part, Picture, draw
+from bevel_tui.views.drawing import Drawing, DrawingPart, Picture, draw
 from bevel_tui.views.text_width import Canvas, wrap
 
 #: the width of a terminal from which the drawing is beside the questions
@@ -36,7 +36,7 @@ class Preview(NetworkMap):
             return super()._make_canvas()
         return Canvas(max(20, self.content_region.width), max(1, self.content_region.height))
 
-    def _lay_out(self, canvas: Canvas, marked: Part | None) -> Picture:
+    def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> Picture:
         clusters = self._drawing.clusters
         caption = wrap(canvas, (self._drawing.caption, "dim"), hang=0)
         share = (canvas.height - len(caption) - 1) // max(1, len(clusters))

@@ -25,9 +25,9 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import content_spans
-from bevel_tui.ui.widgets.dialog import Answer, Dialog
-from bevel_tui.ui.widgets.facts import Facts
-from bevel_tui.ui.widgets.options import Options
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
+from bevel_tui.ui.widgets.facts import FactList
+from bevel_tui.ui.widgets.options import DescribedOptions
 from bevel_tui.ui.widgets.question_dialog import ask_consent
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
 from bevel_tui.ui.wizard import plan_summary
@@ -38,7 +38,7 @@ from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.confirmation_text import size, targets
 from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.problems import format_problem, from_error
-from bevel_tui.views.review_changes import Comparison, draw_comparison
+from bevel_tui.views.review_changes import PresetComparison, draw_comparison
 from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.wizard import questions
@@ -97,13 +97,13 @@ class ReviewScreen(StepScreen):
         self._judgement: Judgement | None = None
         #: the network that is being compared with its clusters, and the result; None until they have answered
         self._compared: Network | None = None
-        self._comparison: Comparison | BevelError | None = None
+        self._comparison: PresetComparison | BevelError | None = None
         self._deploys_after_comparison = False
 
     def content(self) -> ComposeResult:
         yield Static(id="verdict")
         with Vertical(id="split"):
-            answers = Options(id="answers", classes="panel", compact=True)
+            answers = DescribedOptions(id="answers", classes="panel", compact=True)
             answers.border_title = "Answers"
             yield with_help(
                 answers,
@@ -197,7 +197,7 @@ class ReviewScreen(StepScreen):
     @work(exclusive=True, group="compare", description="compare")
     async def _compare(self, network: Network) -> None:
         target, kubeconfig = self.setup.aim(network), self.setup.kubeconfig
-        result: Comparison | BevelError
+        result: PresetComparison | BevelError
         try:
             await asyncio.to_thread(api.prepare)
             preview = await api.preview(target, api.RunOptions(kubeconfig=kubeconfig, journal=False))
@@ -207,7 +207,7 @@ class ReviewScreen(StepScreen):
             deployed = None
             with suppress(BevelError):  # the changes in the clusters are complete without the stored preset
                 deployed = await read_deployed(target, kubeconfig=kubeconfig)
-            result = Comparison(target, deployed, preview)
+            result = PresetComparison(target, deployed, preview)
         if network == self._compared:
             self._comparison = result
             self._show_view()
@@ -227,7 +227,7 @@ class ReviewScreen(StepScreen):
 
     @property
     def _needed_names(self) -> tuple[str, ...]:
-        return self._comparison.needed_names if isinstance(self._comparison, Comparison) else ()
+        return self._comparison.needed_names if isinstance(self._comparison, PresetComparison) else ()
 
     def action_edit_text(self) -> None:
         """Edit the preset in the user's editor."""
@@ -240,8 +240,8 @@ class ReviewScreen(StepScreen):
     # ------------------------------------------------------------ answers
 
     def _answer_options(self) -> list[Option]:
-        def fact(label: str, words: str) -> Facts:
-            return Facts(Content(""), [(f"{label:<13}", words)])
+        def fact(label: str, words: str) -> FactList:
+            return FactList(Content(""), [(f"{label:<13}", words)])
 
         options = [
             Option(fact(section.title, summary), id=section.id)
@@ -359,7 +359,7 @@ class ReviewScreen(StepScreen):
         elif self._compared is not None and comparison is None:
             self._deploys_after_comparison = True
             self.action_view("changes")
-        elif isinstance(comparison, Comparison) and comparison.is_refused:
+        elif isinstance(comparison, PresetComparison) and comparison.is_refused:
             self.action_view("changes")
             self.notify(
                 "A change that is marked ✗ is not possible in a running network.",
@@ -398,7 +398,7 @@ class ReviewScreen(StepScreen):
         network = self.setup.aim(network)
         width = max(len(name) for name, _ in targets(network)) if targets(network) else 0
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in targets(network))
-        if isinstance(self._comparison, Comparison):
+        if isinstance(self._comparison, PresetComparison):
             parts = [
                 f"Changes to network {network.name} in these clusters:\n{places}",
                 self._draw_changes(_DIALOG, brief=True).plain,
@@ -408,12 +408,15 @@ class ReviewScreen(StepScreen):
                 f"Network {network.name}: {size(plan)} in these clusters:\n{places}",
                 *(f"Note: {note}" for note in plan.notes),
             ]
-        answers = [Answer("back", "Back to the review", "b"), Answer("go", "Deploy", "d", danger=not simulated)]
+        answers = [
+            DialogButton("back", "Back to the review", "b"),
+            DialogButton("go", "Deploy", "d", danger=not simulated),
+        ]
         if self.setup.dirty:
             parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
             answers[1:] = [
-                Answer("save", "Save the preset, then deploy", "s"),
-                Answer("go", "Deploy without saving", "d", danger=not simulated),
+                DialogButton("save", "Save the preset, then deploy", "s"),
+                DialogButton("go", "Deploy without saving", "d", danger=not simulated),
             ]
         if simulated:  # simulated clusters cannot be harmed, so deploying is the first answer
             answers = [*answers[1:], answers[0]]
@@ -433,14 +436,17 @@ class ReviewScreen(StepScreen):
         """Offer simulated clusters, because the kubeconfig lacks clusters of the preset."""
         sandbox = self.setup.hooks.sandbox is not None
         text = f"Your kubeconfig has no context {' and no context '.join(unknown)}."
-        answers = [Answer("choose", "Choose other clusters", "c"), Answer("back", "Back to the review", "b")]
+        answers = [
+            DialogButton("choose", "Choose other clusters", "c"),
+            DialogButton("back", "Back to the review", "b"),
+        ]
         if len(unknown) == len(self.draft.contexts):
-            answers.insert(0, Answer("local", "Create clusters on this machine", "l"))
+            answers.insert(0, DialogButton("local", "Create clusters on this machine", "l"))
         if sandbox:
             text += (
                 "\n\nYou can rehearse the deployment on simulated clusters on this machine. No containers are started."
             )
-            answers.insert(0, Answer("rehearse", "Rehearse on simulated clusters", "r"))
+            answers.insert(0, DialogButton("rehearse", "Rehearse on simulated clusters", "r"))
 
         def answered(answer: str | None) -> None:
             if answer == "rehearse":

@@ -26,9 +26,9 @@ from bevel_tui.records.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.network_keys import VERBS
-from bevel_tui.ui.palette import Command
+from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.themes import theme_style
-from bevel_tui.ui.widgets.options import Options
+from bevel_tui.ui.widgets.options import DescribedOptions
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.state_labels import clean, glyph, style
 from bevel_tui.wizard.choices import WAYS, Way
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from bevel_tui.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.network.model import Network
     from bevel_tui.ui.deployment.run_host import RunHost
-    from bevel_tui.ui.widgets.lines import Lines
+    from bevel_tui.ui.widgets.lines import LinesWidget
     from bevel_tui.views.network_list import NetworkSummary
 
 _ADOPTION = (
@@ -53,7 +53,7 @@ _LOGO = """\
 _TITLE_WIDTH = 26
 
 
-class StartList(Options):
+class StartList(DescribedOptions):
     """The entries. The first click on a network only selects it, so that the mouse can reach its keys in the footer."""
 
     def on_click(self, event: events.Click) -> None:
@@ -167,9 +167,9 @@ class StartScreen(BaseScreen):
 
     def _later(self) -> None:
         """Load what the first paint does not need: the preview, recent presets, and the modules of the next screens."""
-        from bevel_tui.ui.widgets.lines import Lines
+        from bevel_tui.ui.widgets.lines import LinesWidget
 
-        preview = Lines(id="start-preview")
+        preview = LinesWidget(id="start-preview")
         preview.can_focus = False
         self.query_one("#start").mount(preview)
         if self.setup.recent is not None:
@@ -194,7 +194,7 @@ class StartScreen(BaseScreen):
         option, network = self.query_one(OptionList).highlighted_option, self._selected_network
         name = option.id if option is not None else None
         for widget in self.query("#start-preview") if name else ():
-            preview = cast("Lines", widget)
+            preview = cast("LinesWidget", widget)
             canvas = Canvas(max(40, preview.room), preview.content_region.height)
             if network is not None:
                 title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)
@@ -335,13 +335,15 @@ class StartScreen(BaseScreen):
         else:
             self._open_way(way)
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """The entries of the list."""
         for network in self._networks:
-            yield Command(clean(network.facts.name), f"network {network.details}", partial(self._open_network, network))
+            yield PaletteCommand(
+                clean(network.facts.name), f"network {network.details}", partial(self._open_network, network)
+            )
         for way in self._possible_ways():
             entry = WAYS[way]
-            yield Command(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
+            yield PaletteCommand(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
 
     def _open_way(self, way: str) -> None:
         actions: dict[str, Callable[[], Any]] = {
@@ -467,10 +469,10 @@ class StartScreen(BaseScreen):
         self.app.push_screen(screen_of("clusters", self.setup))
         self.app.push_screen(screen_of("review", self.setup))
         if imported.notes:
-            from bevel_tui.ui.widgets.dialog import Answer, Dialog
+            from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
             notes_text = "\n".join(str(note) for note in imported.notes)
-            self.app.push_screen(Dialog("Import notes", notes_text, (Answer("ok", "Continue", "c"),)))
+            self.app.push_screen(Dialog("Import notes", notes_text, (DialogButton("ok", "Continue", "c"),)))
 
     def _adopt_network(self) -> None:
         self.query_one("#welcome", Static).update(Content("Reading your clusters. This takes a few seconds."))
@@ -481,7 +483,7 @@ class StartScreen(BaseScreen):
         """Find the networks that others deployed, and open the preset of one."""
         from bevel_tui import api
         from bevel_tui.adopt.releases_to_networks import NoNetworkError
-        from bevel_tui.ui.widgets.dialog import Answer, Dialog
+        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
         try:
             networks = await api.running_networks(kubeconfig=self.setup.kubeconfig)
@@ -489,7 +491,7 @@ class StartScreen(BaseScreen):
                 await self._describe_running(networks[0])
         except NoNetworkError as error:
             self.app.push_screen(
-                Dialog("Nothing to adopt", f"{error.message}\n\n{_ADOPTION}", (Answer("ok", "Back", "b"),))
+                Dialog("Nothing to adopt", f"{error.message}\n\n{_ADOPTION}", (DialogButton("ok", "Back", "b"),))
             )
             return
         except BevelError as error:
@@ -511,14 +513,14 @@ class StartScreen(BaseScreen):
         self.app.push_screen(screen_of("clusters", self.setup))
         self.app.push_screen(screen_of("review", self.setup))
         if description.unknown:
-            from bevel_tui.ui.widgets.dialog import Answer, Dialog
+            from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
             unknown_text = "\n".join(f"{path}: {sentence}" for path, sentence in description.unknown)
-            self.app.push_screen(Dialog("Not in the clusters", unknown_text, (Answer("ok", "Continue", "c"),)))
+            self.app.push_screen(Dialog("Not in the clusters", unknown_text, (DialogButton("ok", "Continue", "c"),)))
 
     def _choose_network(self, networks: Sequence[RunningNetwork]) -> None:
         """Ask which of several networks is meant."""
-        from bevel_tui.ui.widgets.dialog import Answer, Dialog
+        from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
         async def describe(network: RunningNetwork) -> None:
             try:
@@ -530,7 +532,7 @@ class StartScreen(BaseScreen):
             if value is not None:
                 self.run_worker(describe(networks[int(value)]), name="adopt", exclusive=True)
 
-        answers = [Answer(str(index), network.label, str(index + 1)) for index, network in enumerate(networks)]
+        answers = [DialogButton(str(index), network.label, str(index + 1)) for index, network in enumerate(networks)]
         self.app.push_screen(Dialog("Which network?", "A preset describes one network.", answers), chosen)
 
     def _open_dashboard(self) -> None:

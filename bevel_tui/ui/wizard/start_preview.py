@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bevel_tui.views.drawing import ClusterBox, Drawing, Node, OrganizationBox, draw
+from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
 from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.wizard.choices import WAYS, Way
@@ -20,7 +20,7 @@ def _sketch_network() -> Drawing:
     """An example that shows the shape of a network."""
 
     def sketch_organization(name: str, validators: int) -> OrganizationBox:
-        return OrganizationBox(name, (*[Node("validator")] * validators, Node("member")))
+        return OrganizationBox(name, (*[DrawnNode("validator")] * validators, DrawnNode("member")))
 
     east = (sketch_organization("supplychain", 2), sketch_organization("manufacturer", 1))
     west = (sketch_organization("carrier", 2), sketch_organization("warehouse", 1))

@@ -18,8 +18,8 @@ from textual.widgets import Static
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.palette import Command
-from bevel_tui.ui.widgets.dialog import Answer, Dialog, show_error
+from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_error
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import BESIDE_FROM, Preview
@@ -224,17 +224,17 @@ class StepScreen(BaseScreen):
         """A sentence about unsaved answers."""
         return self.setup.unsaved()
 
-    def commands(self) -> Iterable[Command]:
+    def commands(self) -> Iterable[PaletteCommand]:
         """A palette command for each step."""
         for section in questions.SECTIONS:
             if section.id != self.section_id:
-                yield Command(f"Go to {section.title}", section.sentence, partial(self.go, section.id))
+                yield PaletteCommand(f"Go to {section.title}", section.sentence, partial(self.go, section.id))
 
-    def places(self) -> Iterable[Command]:
+    def places(self) -> Iterable[PaletteCommand]:
         """The other steps."""
         for section in questions.SECTIONS:
             if section.id != self.section_id:
-                yield Command(section.title, "step", partial(self.go, section.id))
+                yield PaletteCommand(section.title, "step", partial(self.go, section.id))
 
     # ------------------------------------------------------------ going
 
@@ -347,9 +347,9 @@ class StepScreen(BaseScreen):
                 self._write(path, after if answer == "replace" else None, anew=answer == "replace")
 
         answers = (
-            Answer("merge", "Keep both. Where both changed one setting, my answer applies", "k"),
-            Answer("reload", "Load the file, and discard my unsaved answers", "l", danger=True),
-            Answer("replace", "Replace the file with my answers", "r", danger=True),
+            DialogButton("merge", "Keep both. Where both changed one setting, my answer applies", "k"),
+            DialogButton("reload", "Load the file, and discard my unsaved answers", "l", danger=True),
+            DialogButton("replace", "Replace the file with my answers", "r", danger=True),
         )
         self.app.push_screen(
             Dialog("The file has changed", f"{path} was edited after the wizard had read it.", answers), answered
@@ -367,8 +367,8 @@ class StepScreen(BaseScreen):
             return
         except BevelError as error:
             answers = (
-                Answer("back", "Back", "b"),
-                Answer("replace", "Replace the file and its comments with my answers", "r", danger=True),
+                DialogButton("back", "Back", "b"),
+                DialogButton("replace", "Replace the file and its comments with my answers", "r", danger=True),
             )
             self.app.push_screen(Dialog("Not saved", "\n".join((error.message, *error.details)), answers), answered)
             return

@@ -15,7 +15,7 @@ import pytest
 
 from bevel_tui.api import private_charts
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.export.files import Target, render_texts, write_export
+from bevel_tui.export.files import ExportTarget, render_texts, write_export
 from bevel_tui.export.releases import FILL_IN, Work, release_folder
 from bevel_tui.helm.release_charts import ReleaseCharts
 from bevel_tui.network.defaults import assume_running
@@ -77,7 +77,7 @@ def test_helmfile_brings_it_about(clusters: Path, tmp_path: Path) -> None:
     charts = ReleaseCharts(manifests=manifests, simulated=dict.fromkeys(work.clusters(), True))
     trees = {f"charts/{release_folder(s)}": asyncio.run(charts.tree(s)) for s in work.releases}
     folder = tmp_path / "deploy"
-    files = render_texts(wanted, plan, Target("helmfile"))
+    files = render_texts(wanted, plan, ExportTarget("helmfile"))
     assert FILL_IN not in "".join(text for path, text in files.items() if path.startswith("values/"))
     write_export(folder, files, trees)
 
@@ -169,7 +169,7 @@ def test_helmfile_renders_bevels_charts(preset: str, tmp_path: Path) -> None:
     work = Work(wanted, build(wanted))
     write_export(
         tmp_path / "out",
-        render_texts(wanted, build(wanted), Target("helmfile")),
+        render_texts(wanted, build(wanted), ExportTarget("helmfile")),
         {f"charts/{release_folder(step)}": trees[step.id] for step in work.releases},
     )
     home = tmp_path / "home"

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.clusters.connected_cluster import Access
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.deploy.dns.external_dns import check_external_dns
@@ -166,7 +166,9 @@ async def looks_well(box: Any, network: Network, plan: Any, server: RealServer) 
     resolver = Resolver(Dialer(), authorities=(Server.parse(server.where),))
     owners: dict[str, tuple[str, str]] = {}
     for cluster in network.clusters:
-        access = Access(cluster.name, cluster.context, Path(str(box.kubeconfig)), box.clients[cluster.context])
+        access = ConnectedCluster(
+            cluster.name, cluster.context, Path(str(box.kubeconfig)), box.clients[cluster.context]
+        )
         gateway = next(s for s in plan.steps if isinstance(s, AddressStep) and s.cluster == cluster.name)
         found = await check_external_dns(access, str(cluster.domain), gateway, resolver, owners)
         assert (found.status, found.code) == ("ok", None), found

@@ -10,7 +10,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import LedgerNode
+from bevel_tui.platforms.common.ledger_access import NodeAccess
 from bevel_tui.platforms.common.ledger_pods import make_height
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
@@ -87,7 +87,7 @@ async def read(query, entry=""):
             cluster="east", organization="supplychain", release="validator-1", service=f"127.0.0.1:{port}", health=None
         )
         silent = SimpleNamespace(**{**vars(endpoint), "release": "validator-2", "service": "127.0.0.1:1"})
-        nodes = [LedgerNode(endpoint, None), LedgerNode(silent, None)]
+        nodes = [NodeAccess(endpoint, None), NodeAccess(silent, None)]
         try:
             return [e async for e in follow_in_pods(load("besu-one-cluster"), Shell(), nodes, query, entry)]
         finally:

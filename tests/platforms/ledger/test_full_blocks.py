@@ -13,7 +13,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable
+from bevel_tui.platforms.common.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.ledger import ledger_reader, ledger_requests
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
@@ -57,11 +57,11 @@ class Besu(Shell):
             return web.json_response({"jsonrpc": "2.0", "id": None, "error": error})
         return web.json_response([self.answer(call) for call in calls])
 
-    async def nodes(self, probe: str) -> list[LedgerNode]:
+    async def nodes(self, probe: str) -> list[NodeAccess]:
         names = {"id": "v1", "cluster": "east", "organization": "supplychain", "release": "validator-1"}
         endpoint: Any = SimpleNamespace(**names, service=f"127.0.0.1:{self.port}", health=None, over_tls=False)
         target = Target("localhost", self.port, "127.0.0.1", Dialer(), 60.0) if self.has_gateway else None
-        return [LedgerNode(endpoint, target)] if probe == "json-rpc" else []
+        return [NodeAccess(endpoint, target)] if probe == "json-rpc" else []
 
     async def pause(self, seconds: float) -> None:
         await asyncio.sleep(0)
@@ -156,7 +156,7 @@ async def test_a_node_with_another_chain_has_a_problem(besu: Besu, block_hash: s
         nodes = [*await besu.nodes("json-rpc"), *await member.nodes("json-rpc")]
         nodes[1].endpoint.id = nodes[1].endpoint.release = "member-1"
 
-        async def list_nodes(probe: str) -> list[LedgerNode]:
+        async def list_nodes(probe: str) -> list[NodeAccess]:
             return nodes
 
         access: Any = SimpleNamespace(nodes=list_nodes, clusters={})

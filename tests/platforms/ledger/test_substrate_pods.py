@@ -7,7 +7,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import LedgerNode
+from bevel_tui.platforms.common.ledger_access import NodeAccess
 from bevel_tui.platforms.substrate import ledger_reader
 from bevel_tui.platforms.substrate.ledger_entries import parse_extrinsic
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
@@ -48,7 +48,7 @@ class Access(Shell):
         endpoint = SimpleNamespace(
             cluster="east", organization="supplychain", release="validator-1", health=f"127.0.0.1:{self.port}"
         )
-        return [LedgerNode(endpoint, None)]
+        return [NodeAccess(endpoint, None)]
 
 
 @pytest.mark.skipif(shutil.which("curl") is None, reason="the script needs curl")

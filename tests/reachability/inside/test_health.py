@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import ProbeLog, Question
+from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
 from bevel_tui.records.steps import Endpoint
 
 NODE = Endpoint(
@@ -30,7 +30,7 @@ def says(peers: int, syncing: str = "false") -> str:
 
 
 def test_only_nodes_that_no_gateway_shows_are_asked() -> None:
-    assert health.questions([BESU, NODE]) == [Question(HOST, (("health", 9933),))]
+    assert health.questions([BESU, NODE]) == [HostQuestion(HOST, (("health", 9933),))]
     assert health.judge(look(), [BESU], 3) == []
 
 

@@ -10,7 +10,7 @@ from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, judge, questions, results_by_cluster
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog, Question
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 
@@ -203,13 +203,13 @@ def test_pod_tries_each_port_and_certificate_once():
     known.certificates["peer1.east.test", 443] = "aa"
     asked = questions([endpoint("east"), endpoint("east", "peer1"), endpoint("east", port=15010)], known)
     assert asked == (
-        Question(host("east"), (("tcp", 443), ("tls", 443), ("tcp", 15010))),
-        Question("peer1.east.test", (("tls", 443),)),
+        HostQuestion(host("east"), (("tcp", 443), ("tls", 443), ("tcp", 15010))),
+        HostQuestion("peer1.east.test", (("tls", 443),)),
     )
 
 
 def test_probe_job_meets_pod_security_restricted():
-    asked = [Question("a.test", (("tcp", 1),))] * 33
+    asked = [HostQuestion("a.test", (("tcp", 1),))] * 33
     made = job("n", "ns", {"a": "b"}, "image", asked, timeout=5)
     spec = made["spec"]["template"]["spec"]
     (container,) = spec["containers"]

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from bevel_tui.sandbox.apiserver import apply, fieldset, schema
 from bevel_tui.sandbox.apiserver.apply import Writer
-from bevel_tui.sandbox.apiserver.errors import Refusal
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
 DEPLOYMENT = schema.builtin_type("apps", "v1", "Deployment")
 CONFIGMAP = schema.builtin_type("", "v1", "ConfigMap")
@@ -68,7 +68,7 @@ def test_apply_without_force_conflicts_on_changed_values_only(mine: dict[str, st
         after = apply.apply(live, _map(mine), CONFIGMAP, ONE, force=False)
         assert after.get("data", {}) == {**theirs, **mine}
         return
-    with pytest.raises(Refusal) as caught:
+    with pytest.raises(ApiRefusal) as caught:
         apply.apply(live, _map(mine), CONFIGMAP, ONE, force=False)
     assert {c["field"] for c in caught.value.details["causes"]} == {f".data.{k}" for k in conflicting}
     assert caught.value.details["causes"][0]["message"] == 'conflict with "two"'
@@ -140,7 +140,7 @@ def test_an_atomic_map_has_one_owner() -> None:
     second = {**first, "spec": {"selector": {"b": "1"}}}
     service = schema.builtin_type("", "v1", "Service")
     live = apply.apply(None, first, service, ONE, force=False)
-    with pytest.raises(Refusal) as caught:
+    with pytest.raises(ApiRefusal) as caught:
         apply.apply(live, second, service, TWO, force=False)
     assert caught.value.details["causes"][0]["field"] == ".spec.selector"
     forced = apply.apply(live, second, service, TWO, force=True)
@@ -176,7 +176,7 @@ def test_who_applies_in_another_version_is_the_same_applier() -> None:
 
 def test_an_apply_that_names_an_item_twice_is_refused() -> None:
     twice = _deployment({"name": "a", "env": [{"name": "X", "value": "1"}, {"name": "X", "value": "2"}]})
-    with pytest.raises(Refusal) as caught:
+    with pytest.raises(ApiRefusal) as caught:
         apply.check_typed(twice, DEPLOYMENT, "apps", custom=False)
     assert caught.value.code == 500
     assert caught.value.message == (

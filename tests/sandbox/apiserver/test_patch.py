@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bevel_tui.sandbox.apiserver import schema
-from bevel_tui.sandbox.apiserver.errors import Refusal
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.patch import json_patch, merge_patch, strategic_merge_patch
 
 _KEYS = st.sampled_from(["a", "b", "c", "~/", ""])
@@ -87,7 +87,7 @@ def test_what_a_json_patch_adds_it_can_test_and_remove(target: Any, key: str, va
 def test_a_failed_json_patch_changes_nothing(target: Any, value: Any) -> None:
     before = copy.deepcopy(target)
     operations = [{"op": "add", "path": "/new", "value": value}, {"op": "test", "path": "/none", "value": 1}]
-    with pytest.raises(Refusal) as caught:
+    with pytest.raises(ApiRefusal) as caught:
         json_patch(target, operations)
     assert caught.value.code == 422
     assert target == before
@@ -109,7 +109,7 @@ def test_json_patch_on_lists(operations: Any, result: Any) -> None:
 
 @pytest.mark.parametrize("path", ["/l/2", "/l/01", "/l/-1", "/x/y", "l"])
 def test_json_patch_refuses_paths_that_are_not_there(path: str) -> None:
-    with pytest.raises(Refusal):
+    with pytest.raises(ApiRefusal):
         json_patch({"l": [1, 2]}, [{"op": "replace", "path": path, "value": 1}])
 
 
@@ -160,6 +160,6 @@ def test_strategic_merge_retains_keys_only() -> None:
 
 
 def test_an_item_without_its_merge_key_is_refused() -> None:
-    with pytest.raises(Refusal) as caught:
+    with pytest.raises(ApiRefusal) as caught:
         strategic_merge_patch(_pod({"name": "a"}), _pod({"image": "x"}), POD)
     assert "merge key: name" in caught.value.message

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bevel_tui.sandbox.apiserver import protobuf
-from bevel_tui.sandbox.apiserver.errors import Refusal
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
 
 def varint(number: int) -> bytes:
@@ -76,7 +76,7 @@ def test_inlined_structs_quantities_and_ports_by_name() -> None:
     "body", [b"", b"{}", b"k8s\x00\xff", envelope("v1", "Thing", b""), envelope("v1", "Pod", b"\xff")]
 )
 def test_what_cannot_be_read_is_a_bad_request(body: bytes) -> None:
-    with pytest.raises(Refusal) as caught:
+    with pytest.raises(ApiRefusal) as caught:
         protobuf.decode(body)
     assert caught.value.code == 400
 
@@ -86,7 +86,7 @@ def test_garbage_never_breaks_the_decoder(raw: bytes, kind: str) -> None:
     version = "apps/v1" if kind == "Deployment" else "v1"
     try:
         decoded: Any = protobuf.decode(envelope(version, kind, raw))
-    except Refusal as refusal:
+    except ApiRefusal as refusal:
         assert refusal.code == 400
     else:
         assert decoded["kind"] == kind

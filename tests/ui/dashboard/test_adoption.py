@@ -21,10 +21,10 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.adoption_screen import AdoptedScreen, AdoptionScreen
-from bevel_tui.ui.dashboard.cli_callbacks import Tools
+from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.adopt.test_fabric import node, playbooks
 from tests.stories import T0
 from tests.ui.dashboard.recorded import Played, checked, healthy
@@ -59,7 +59,7 @@ class Clusters:
 
     def watch(self, network: Network) -> DashboardScreen:
         self.watched.append(network)
-        return DashboardScreen(Source(Played(healthy()), clock=lambda: T0), tools=self.tools)
+        return DashboardScreen(SnapshotSource(Played(healthy()), clock=lambda: T0), tools=self.tools)
 
     async def connect(self, network: Network, folder: Path) -> Sequence[str]:
         self.connected.append((network.name, folder))
@@ -70,13 +70,13 @@ class Clusters:
         return [check for check in checked().checks if check.vantage != "here"]
 
     @property
-    def tools(self) -> Tools:
-        return Tools(find=self.find, watch=self.watch, connect=self.connect, test_paths=self.test_paths)
+    def tools(self) -> CliCallbacks:
+        return CliCallbacks(find=self.find, watch=self.watch, connect=self.connect, test_paths=self.test_paths)
 
 
 @asynccontextmanager
 async def dashboard(clusters: Clusters, size: tuple[int, int] = (120, 40)) -> AsyncIterator[Pilot[Any]]:
-    source = Source(Played(healthy()), clock=lambda: T0)
+    source = SnapshotSource(Played(healthy()), clock=lambda: T0)
     async with running(BevelApp(DashboardScreen(source, tools=clusters.tools), clock=lambda: T0), size) as pilot:
         while source.revision < 1:
             await pilot.pause(0.02)

@@ -22,17 +22,17 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.check_screen import CheckScreen
-from bevel_tui.ui.dashboard.cli_callbacks import Tools
+from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label, group_by_cause
 from bevel_tui.ui.dashboard.log_box import mark_level
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
-from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, Subject
+from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSubject
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-from bevel_tui.ui.dashboard.snapshot_source import Source
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.run_panels import problem
@@ -49,15 +49,15 @@ Compare = Callable[[Pilot[Any], str], None]
 @asynccontextmanager
 async def dashboard(
     played: Played, size: tuple[int, int] = (120, 40), *, readonly: bool = False, retried: list[str] | None = None
-) -> AsyncIterator[tuple[Pilot[Any], Source]]:
-    source = Source(played, readonly=readonly, clock=lambda: T0)
+) -> AsyncIterator[tuple[Pilot[Any], SnapshotSource]]:
+    source = SnapshotSource(played, readonly=readonly, clock=lambda: T0)
     screen = DashboardScreen(source, retry=retried.append if retried is not None else None)
     async with running(BevelApp(screen, clock=lambda: T0), size) as pilot:
         await drawn(pilot, source, 1)
         yield pilot, source
 
 
-async def drawn(pilot: Pilot[Any], source: Source, revision: int) -> None:
+async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> None:
     """Until the screen shows that many snapshots and actions."""
     while source.revision < revision and source.problem is None:
         await pilot.pause(0.02)
@@ -69,7 +69,7 @@ async def drawn(pilot: Pilot[Any], source: Source, revision: int) -> None:
 
 def text(screen: Screen[Any], tab: str) -> str:
     """What a tab of an object says."""
-    return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)
+    return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", LinesWidget)._shown)
 
 
 STATES: dict[str, Callable[[], Snapshot]] = {
@@ -258,7 +258,7 @@ async def test_a_release_is_retried_on_a_screen_of_its_own() -> None:
         await pilot.press("1", "enter")
         await settle(pilot)
         assert source.snapshot is not None
-        kinds = [a.kind for a in api.actions(source.snapshot, Subject("east", "Pod", "supplychain-bes", POD))]
+        kinds = [a.kind for a in api.actions(source.snapshot, ScreenSubject("east", "Pod", "supplychain-bes", POD))]
         await pilot.press("a", str(1 + kinds.index("retry-release")), "d")
         await settle(pilot)
         assert retried == ["besu-two-clusters"]
@@ -313,7 +313,7 @@ async def test_read_only_offers_nothing() -> None:
         await settle(pilot)
         assert not isinstance(pilot.app.screen, Dialog)
         assert source.snapshot is not None
-        action = api.actions(source.snapshot, Subject("east", "Pod", "supplychain-bes", POD))[0]
+        action = api.actions(source.snapshot, ScreenSubject("east", "Pod", "supplychain-bes", POD))[0]
         assert not (await source.act(action)).ok
 
 
@@ -361,9 +361,9 @@ async def test_an_object_that_cannot_be_read() -> None:
 
 
 async def test_a_healthy_network_shows_its_nodes_and_blocks(snapshot: Compare) -> None:
-    source = Source(Played(healthy()), clock=lambda: T0)
+    source = SnapshotSource(Played(healthy()), clock=lambda: T0)
     unused: Any = None
-    tools = Tools(find=unused, watch=unused, test_paths=unused, connect=unused, setup=Setup(), follow=play)
+    tools = CliCallbacks(find=unused, watch=unused, test_paths=unused, connect=unused, setup=Setup(), follow=play)
     async with running(BevelApp(DashboardScreen(source, tools=tools), clock=lambda: T0), (120, 40)) as pilot:
         await drawn(pilot, source, 1)
         while "99-100" not in picture(pilot.app):
@@ -406,7 +406,9 @@ async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
         await pilot.press(*keys)
         await settle(pilot)
         assert isinstance(pilot.app.screen, ObjectScreen)
-        assert pilot.app.screen.subject == Subject("east", "StatefulSet", "supplychain-bes", "besu-node-validator-2")
+        assert pilot.app.screen.subject == ScreenSubject(
+            "east", "StatefulSet", "supplychain-bes", "besu-node-validator-2"
+        )
 
 
 async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:

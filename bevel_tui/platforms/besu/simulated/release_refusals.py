@@ -24,7 +24,7 @@ _NO_PRIVACY_APIS, _NO_CLIQUE = (25, 7, 0), (26, 4, 0)
 _BONSAI_DEFAULT, _NEW_METADATA = (24, 3, 0), (24, 5, 1)
 
 
-class Databases(dict[str, tuple[str, Version]]):
+class BesuDatabases(dict[str, tuple[str, Version]]):
     """The UID of a claim -> the format of its data, and the newest version that has opened them."""
 
 
@@ -53,7 +53,7 @@ def find_refusal(context: PodContext) -> str | None:
 def _open_database(context: PodContext, version: Version, options: dict[str, Any]) -> str | None:
     claim = context.site.view.get("PersistentVolumeClaim", context.namespace, f"data-{context.pod['metadata']['name']}")
     claim_id = (claim or context.pod)["metadata"]["uid"]
-    databases = context.world.ledger(Databases)
+    databases = context.world.ledger(BesuDatabases)
     configured = options.get("data-storage-format", "BONSAI" if version >= _BONSAI_DEFAULT else "FOREST")
     stored, newest = databases.get(claim_id, (configured, version))
     if stored == "FOREST" and "BESU_DATA_STORAGE_FORMAT=FOREST" in context.args:

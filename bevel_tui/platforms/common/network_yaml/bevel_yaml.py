@@ -58,7 +58,7 @@ def format_lookup(reference: dict[str, str]) -> str:
 
 
 @dataclass(slots=True)
-class Source:
+class YamlDocument:
     """A document: its tree and text, the values that were read, and the notes."""
 
     tree: Tree
@@ -67,11 +67,11 @@ class Source:
     used: set[YamlPath] = field(default_factory=set)
 
     @property
-    def root(self) -> Node:
+    def root(self) -> YamlValue:
         """The document."""
-        return Node(self, (), self.tree.data)
+        return YamlValue(self, (), self.tree.data)
 
-    def drop(self, node: Node) -> None:
+    def drop(self, node: YamlValue) -> None:
         """Remove the notes about a value and all values below it, because it is not in the result."""
         size = len(node.path)
         self.notes = [note for note in self.notes if note.about is None or note.about[:size] != node.path]
@@ -91,10 +91,10 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class YamlValue:
     """One value of the document. Reading a key marks it as read. A missing value is a Node of None."""
 
-    source: Source
+    source: YamlDocument
     path: YamlPath
     data: Any
 
@@ -106,29 +106,29 @@ class Node:
         """The line, from 1. For a missing value, the line of its parent."""
         return self.source.tree.line(self.path)
 
-    def get(self, *keys: str) -> Node:
+    def get(self, *keys: str) -> YamlValue:
         """The value at this path of keys."""
         node = self
         for key in keys:
             path = (*node.path, key)
             self.source.used.add(path)
-            node = Node(self.source, path, node.data.get(key) if isinstance(node.data, dict) else None)
+            node = YamlValue(self.source, path, node.data.get(key) if isinstance(node.data, dict) else None)
         return node
 
-    def items(self, key: str) -> list[Node]:
+    def items(self, key: str) -> list[YamlValue]:
         """The items of a list under `key`; empty if there is none."""
         list_node = self.get(key)
         if not isinstance(list_node.data, tuple):
             return []
-        entries = [Node(self.source, (*list_node.path, i), value) for i, value in enumerate(list_node.data)]
+        entries = [YamlValue(self.source, (*list_node.path, i), value) for i, value in enumerate(list_node.data)]
         self.source.used.update(node.path for node in entries)
         return entries
 
-    def items_or_one(self) -> list[Node]:
+    def items_or_one(self) -> list[YamlValue]:
         """The items of a list, or the value itself, because older files have single values for some lists. Empty for
         None."""
         if isinstance(self.data, tuple):
-            return [Node(self.source, (*self.path, i), value) for i, value in enumerate(self.data)]
+            return [YamlValue(self.source, (*self.path, i), value) for i, value in enumerate(self.data)]
         return [self] if self else []
 
     def text(self, key: str, default: str = "") -> str:
@@ -199,7 +199,7 @@ class Options:
 
 
 @dataclass(slots=True)
-class Part:
+class ImportedPlatform:
     """The result of a platform's module: the preset's `platform`, and node counts and subjects by organization.
 
     `founds` is the first organization of the preset, if the file has another order.
@@ -209,33 +209,33 @@ class Part:
     roles_field: str
     roles: dict[str, dict[str, Any]]
     subjects: dict[str, str] = field(default_factory=dict)
-    founds: Callable[[Node], bool] = lambda _: True
+    founds: Callable[[YamlValue], bool] = lambda _: True
     #: preset path in `platform` or in an organization's roles -> its source in the file
-    origins: dict[YamlPath, Node] = field(default_factory=dict)
+    origins: dict[YamlPath, YamlValue] = field(default_factory=dict)
     #: the permanent addresses of clusters, by organization (Indy)
-    addresses: dict[str, Node] = field(default_factory=dict)
+    addresses: dict[str, YamlValue] = field(default_factory=dict)
     #: the nodes' p2p ports in the file: (organization, role, index) -> source
-    ports: dict[tuple[str, str, int], Node] = field(default_factory=dict)
+    ports: dict[tuple[str, str, int], YamlValue] = field(default_factory=dict)
     #: the nodes' release names in the file, with the same keys
-    names: dict[tuple[str, str, int], Node] = field(default_factory=dict)
+    names: dict[tuple[str, str, int], YamlValue] = field(default_factory=dict)
 
 
 @dataclass(slots=True)
 class Reading:
     """A network.yaml that is being converted to a Network."""
 
-    source: Source
+    source: YamlDocument
     options: Options
     #: the first problem of a rejected setting, in the words of a preset's errors
     describe_rejection: Callable[[ValidationError], str]
 
     @property
-    def network(self) -> Node:
+    def network(self) -> YamlValue:
         """The single key of the document, which contains everything else."""
         return self.source.root.get("network")
 
     @property
-    def organizations(self) -> list[Node]:
+    def organizations(self) -> list[YamlValue]:
         """The organizations, in the file's order."""
         return [item for item in self.network.items("organizations") if isinstance(item.data, dict)]
 
@@ -244,7 +244,7 @@ class Reading:
         """network.env.proxy."""
         return self.network.get("env").text("proxy", "none")
 
-    def secret(self, node: Node, variable: str) -> dict[str, str] | None:
+    def secret(self, node: YamlValue, variable: str) -> dict[str, str] | None:
         """The reference for a secret. Ansible's own expression is kept; a plain value is replaced by the environment
         variable `variable`."""
         if node.data is None or node.data == "":
@@ -255,7 +255,7 @@ class Reading:
         node.note("secret", f"the value is not imported; the preset reads the environment variable {variable}")
         return {"env": variable}
 
-    def subject(self, node: Node, name: str) -> str | None:
+    def subject(self, node: YamlValue, name: str) -> str | None:
         """An X.509 subject in the preset's format. None if there is none, or if it equals the default one."""
         text = node.data if isinstance(node.data, str) else ""
         tidy = re.sub(r"\s*,\s*", ",", text.strip())
@@ -327,7 +327,7 @@ class Writing:
 class BevelYaml:
     """A platform's part of a network.yaml. Pure."""
 
-    read: Callable[[Reading], Part]
+    read: Callable[[Reading], ImportedPlatform]
     """Read the settings of the network."""
     network: Callable[[Writing], dict[str, Any]]
     """Write the version, and the keys below `network`."""
@@ -339,7 +339,7 @@ class BevelYaml:
     """The registry of the charts' images, if Bevel builds them; None: their vendors build them."""
     canonical: Callable[[Network], PlatformSettings] = lambda network: network.platform
     """The canonical form of the platform's settings."""
-    urls: Callable[[Reading], list[Node]] = lambda reading: []
+    urls: Callable[[Reading], list[YamlValue]] = lambda reading: []
     """Values that contain URLs of an organization's components."""
     contradictions: Sequence[Callable[[Reading], Iterator[Note]]] = ()
     """Check rules across fields that Bevel's schema does not have."""
@@ -349,18 +349,18 @@ class BevelYaml:
     """More keys that only this platform's files have."""
 
 
-def doubt_note(node: Node, message: str) -> Note:
+def doubt_note(node: YamlValue, message: str) -> Note:
     """Add a note about a value that contradicts another one."""
     return Note("doubt", format_path(node.path), message, (node.line,))
 
 
-def walk_values(node: Node) -> Iterator[Node]:
+def walk_values(node: YamlValue) -> Iterator[YamlValue]:
     """Every value below, without marking it as read."""
     if isinstance(node.data, dict):
         for key, value in node.data.items():
-            yield from walk_values(Node(node.source, (*node.path, key), value))
+            yield from walk_values(YamlValue(node.source, (*node.path, key), value))
     elif isinstance(node.data, tuple):
         for i, value in enumerate(node.data):
-            yield from walk_values(Node(node.source, (*node.path, i), value))
+            yield from walk_values(YamlValue(node.source, (*node.path, i), value))
     else:
         yield node

@@ -61,7 +61,7 @@ class AuthorityCopy:
 
 
 @dataclass(frozen=True, slots=True)
-class Identity:
+class EnrolledIdentity:
     """A node or a user. `name` is the prefix of its Secrets (``orderer1``), and `enrolment` its name at the CA."""
 
     name: str
@@ -100,11 +100,11 @@ class Identities:
     renewal of the CA has finished. `administrators` are the contents of ``admincerts`` by MSP Secret."""
 
     ca: bytes
-    all: tuple[Identity, ...]
+    all: tuple[EnrolledIdentity, ...]
     administrators: Mapping[str, bytes]
     ca_before: bytes | None = None
 
-    def of(self, *roles: Role) -> tuple[Identity, ...]:
+    def of(self, *roles: Role) -> tuple[EnrolledIdentity, ...]:
         """The identities with these roles."""
         return tuple(identity for identity in self.all if identity.role in roles)
 
@@ -179,7 +179,7 @@ class Enrolment:
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class RenewedNode:
     """A node that must be healthy. It must present the certificate with the SHA-256 `fingerprint` (hex; empty: any).
     With `channels`, it must be an active consenter in all its channels."""
 
@@ -200,7 +200,7 @@ class Node:
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class CertificateChange:
     """A change of an organization's certificates (PEM) in the ledger's configuration.
 
     ``replace`` replaces the CA's certificate `old` with `new`; ``add`` and ``remove`` change the administrators. With
@@ -215,7 +215,7 @@ class Change:
 
 
 @dataclass(frozen=True, slots=True)
-class Answers:
+class RenewalResults:
     """The results of the Job. `certificates` (PEM) and `refusals` are by task number, and `nodes` by name as (state,
     channels). `complete`: the Job has reached its end. `leads` of a channel: the node is its leader.
 
@@ -249,7 +249,7 @@ class RenewalModule(Protocol):
     PREPARES: str
     #: part of the CA's error message for an unknown identity
     UNKNOWN: str
-    #: descriptions of a node's states, by the names in `Answers`
+    #: descriptions of a node's states, by the names in `RenewalResults`
     STATES: Mapping[str, str]
 
     def identities(self, secrets: Iterable[dict[str, Any]]) -> Identities:
@@ -261,7 +261,7 @@ class RenewalModule(Protocol):
         """The attributes of the preset's users, by name."""
         ...
 
-    def read_attributes(self, user: Identity) -> dict[str, str]:
+    def read_attributes(self, user: EnrolledIdentity) -> dict[str, str]:
         """The attributes in a user's certificate, without those that the CA adds."""
         ...
 
@@ -298,7 +298,7 @@ class RenewalModule(Protocol):
         """Whether the ledger contains the administrators' certificates, and not only their role."""
         ...
 
-    def workload(self, one: Identity) -> str:
+    def workload(self, one: EnrolledIdentity) -> str:
         """The StatefulSet of a node."""
         ...
 
@@ -317,7 +317,7 @@ class RenewalModule(Protocol):
         labels: Mapping[str, str],
         network: Network,
         organization: Organization,
-        change: Change,
+        change: CertificateChange,
         pod: Mapping[str, Any] | None = None,
     ) -> dict[str, Any] | None:
         """The Job that changes the ledger's configuration. None if the ledger does not contain the certificate. `pod`
@@ -336,7 +336,7 @@ class RenewalModule(Protocol):
         else the reason."""
         ...
 
-    def node(self, network: Network, one: Identity, namespace: str, fingerprint: str) -> Node:
+    def node(self, network: Network, one: EnrolledIdentity, namespace: str, fingerprint: str) -> RenewedNode:
         """The expected state of a node."""
         ...
 
@@ -346,7 +346,7 @@ class RenewalModule(Protocol):
         namespace: str,
         labels: Mapping[str, str],
         image: str,
-        tasks: Sequence[Enrolment | Node],
+        tasks: Sequence[Enrolment | RenewedNode],
         *,
         ca_host: str = "",
         pod: Mapping[str, Any] | None = None,
@@ -355,10 +355,10 @@ class RenewalModule(Protocol):
         changes."""
         ...
 
-    def lasts(self, tasks: Sequence[Enrolment | Node]) -> int:
+    def lasts(self, tasks: Sequence[Enrolment | RenewedNode]) -> int:
         """The longest duration of the Job in seconds, including all timeouts."""
         ...
 
-    def read(self, lines: Iterable[str]) -> Answers:
+    def read(self, lines: Iterable[str]) -> RenewalResults:
         """Read the results from the Job's log."""
         ...

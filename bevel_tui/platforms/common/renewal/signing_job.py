@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.restricted_job import SCRATCH, Volume, read_reports, restricted_job
+from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.shell import read_script
 
 #: the value of the Job's label for its purpose
@@ -50,7 +50,9 @@ def job(
     volumes = [SCRATCH]
     for number, (secret, names) in enumerate(sorted(keys.items())):
         items = [{"key": key, "path": key} for key in sorted(names)]
-        volumes.append(Volume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret, "items": items}}))
+        volumes.append(
+            JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret, "items": items}})
+        )
     arguments = [
         f"{number} {request.secret} {request.key} {request.digest} {base64.b64encode(request.data).decode()}"
         for number, request in enumerate(wanted)

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.restricted_job import SCRATCH, Volume, read_reports, restricted_job
+from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.shell import read_script
 
 #: the value of the Job's role label
@@ -43,9 +43,9 @@ def job(
     """
     volumes = [SCRATCH]
     for number, secret in enumerate(secrets):
-        volumes.append(Volume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
+        volumes.append(JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
     if trust is not None:
-        volumes.append(Volume("vaultca", "/etc/ssl/certs", trust))
+        volumes.append(JobVolume("vaultca", "/etc/ssl/certs", trust))
     return restricted_job(
         name,
         namespace,

@@ -38,7 +38,7 @@ class Limit:
 
 
 @dataclass(frozen=True, slots=True)
-class Obstacle:
+class VersionLimit:
     """Why a version does not start, and the versions that do. `side` says which end of them it exceeds."""
 
     side: Literal["first", "last"]
@@ -49,7 +49,7 @@ class Obstacle:
         return f"{self.reason}. Use {self.usable}"
 
 
-def find_obstacle(limits: Sequence[Limit], tag: str, *choices: str) -> Obstacle | None:
+def find_obstacle(limits: Sequence[Limit], tag: str, *choices: str) -> VersionLimit | None:
     """The reason why a chart does not start an image tag. None if it does, and for tags that are no version, about which
     nothing is known. `choices` are the preset's choices that `Limit.only_with` names."""
     version = parse_version(tag)
@@ -61,7 +61,7 @@ def find_obstacle(limits: Sequence[Limit], tag: str, *choices: str) -> Obstacle 
         return None
     side = broken_limits[0].side
     strictest = (max if side == "first" else min)(broken_limits, key=lambda limit: limit.version)
-    return Obstacle(side, strictest.reason, _describe_usable(valid_limits))
+    return VersionLimit(side, strictest.reason, _describe_usable(valid_limits))
 
 
 def _describe_usable(limits: Sequence[Limit]) -> str:
@@ -78,7 +78,7 @@ def has_own_charts(network: Network) -> bool:
     return source is not None and urlsplit(source.repository or "").hostname not in PUBLIC_HOSTS
 
 
-def report_obstacle(network: Network, title: str, obstacle: Obstacle | None) -> Iterator[PresetProblem]:
+def report_obstacle(network: Network, title: str, obstacle: VersionLimit | None) -> Iterator[PresetProblem]:
     """The problem of a version that does not start: an error, or a warning if the charts are the user's own or the nodes
     were deployed by others and run."""
     if obstacle is None:

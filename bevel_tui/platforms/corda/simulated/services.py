@@ -33,7 +33,7 @@ _ROOTS = ("/certs/rootcakeystore", "/certs/network-root-truststore.jks")
 
 
 @dataclass(slots=True)
-class Zone:
+class CompatibilityZone:
     """One network. `identities`: legal name -> certificate; `nodes`: legal name -> published addresses."""
 
     identities: dict[str, str] = field(default_factory=dict)
@@ -53,11 +53,11 @@ class Zone:
 class Zones:
     """All Corda networks of the sandbox, by the cluster and namespace of their services."""
 
-    all: dict[tuple[str, str], Zone] = field(default_factory=dict)
+    all: dict[tuple[str, str], CompatibilityZone] = field(default_factory=dict)
 
-    def of(self, cluster: str, namespace: str) -> Zone:
+    def of(self, cluster: str, namespace: str) -> CompatibilityZone:
         """The zone of the services in this namespace."""
-        return self.all.setdefault((cluster, namespace), Zone())
+        return self.all.setdefault((cluster, namespace), CompatibilityZone())
 
 
 def key_store(*certificates: bytes, name: str = "") -> bytes:
@@ -71,7 +71,7 @@ def root_in(store: bytes) -> bytes | None:
     return match.group(0) if match else None
 
 
-def zone_of(world: World, component: Component) -> Zone:
+def zone_of(world: World, component: Component) -> CompatibilityZone:
     """The zone of a doorman or network map."""
     return world.ledger(Zones).of(component.site.name, component.pod["metadata"]["namespace"])
 
@@ -92,7 +92,9 @@ def _read_root_certificate(world: World, component: Component) -> bytes:
     return next((root for name in _ROOTS if (root := root_in(files.get(name, b"")))), b"")
 
 
-def _answer_doorman(world: World, component: Component, zone: Zone, method: str, path: str, body: bytes) -> HttpAnswer:
+def _answer_doorman(
+    world: World, component: Component, zone: CompatibilityZone, method: str, path: str, body: bytes
+) -> HttpAnswer:
     if path in {"/", "/status"}:
         return HttpAnswer(200, b"simulated doorman\n")
     if path != "/certificate":
@@ -109,7 +111,7 @@ def _answer_doorman(world: World, component: Component, zone: Zone, method: str,
 
 
 def _answer_network_map(
-    world: World, component: Component, zone: Zone, method: str, path: str, body: bytes
+    world: World, component: Component, zone: CompatibilityZone, method: str, path: str, body: bytes
 ) -> HttpAnswer:
     match method, path:
         case "GET", "/network-map/truststore":
@@ -142,7 +144,7 @@ def _answer_network_map(
     return HttpAnswer(404, b"Not Found\n")
 
 
-async def _end_outdated_nodes(world: World, zone: Zone) -> None:
+async def _end_outdated_nodes(world: World, zone: CompatibilityZone) -> None:
     """Nodes ask for the network map once a minute (`NETWORKMAP_CACHE_TIMEOUT`). One that started with other parameters
     ends with an error, and its next start reads the new ones [corda: NetworkMapUpdater, exitOnParametersMismatch]."""
     await world.clock.sleep(CACHE_SECONDS)
@@ -166,7 +168,7 @@ def _hash_parameters(notaries: Iterable[str]) -> str:
     return hashlib.sha256("\0".join(sorted(notaries)).encode()).hexdigest().upper()
 
 
-def _answer_document(zone: Zone, kind: str, name_hash: str) -> HttpAnswer:
+def _answer_document(zone: CompatibilityZone, kind: str, name_hash: str) -> HttpAnswer:
     """The map's document about a node, or the network's parameters, whose hash is that of an empty name here."""
     node_name = next(
         (name for name in ("", *zone.nodes) if hashlib.sha256(name.encode()).hexdigest().upper() == name_hash), None

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
-from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable
+from bevel_tui.platforms.common.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.ledger.abi import Abi
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, allow_long_answers, send_batch
@@ -31,7 +31,7 @@ _ATTEMPTS = 10
 _MAX_GAS = 2**24
 
 
-async def list_nodes(access: ContractAccess, organization: Organization) -> list[LedgerNode]:
+async def list_nodes(access: ContractAccess, organization: Organization) -> list[NodeAccess]:
     """The nodes of an organization. Members come first, because validators are not meant for applications."""
     nodes = [node for node in await access.nodes("json-rpc") if node.endpoint.organization == organization.name]
     return sorted(nodes, key=lambda node: not node.endpoint.release.startswith("member"))
@@ -69,8 +69,8 @@ async def open_session(
 
 
 async def _forward_port(
-    network: Network, access: ContractAccess, node: LedgerNode, stack: AsyncExitStack
-) -> LedgerNode:
+    network: Network, access: ContractAccess, node: NodeAccess, stack: AsyncExitStack
+) -> NodeAccess:
     """A node at a port of this machine, past the check of tokens. Its pod is the only one of its StatefulSet."""
     service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
     forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", HTTP_PORT)
@@ -89,7 +89,7 @@ class NodeSession:
 
     network: Network
     access: ContractAccess
-    node: LedgerNode
+    node: NodeAccess
     chain_id: int
     genesis: str
 

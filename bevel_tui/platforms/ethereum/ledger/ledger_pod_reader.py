@@ -9,7 +9,7 @@ from contextlib import aclosing
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode
+from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess
 from bevel_tui.platforms.common.ledger_pods import (
     build_command,
     describe_query,
@@ -30,13 +30,13 @@ _CONTRACT = re.compile(r'"(?:to|contractAddress)": ?"(0x[0-9a-fA-F]{40})"')
 
 
 async def follow_in_pods(
-    network: Network, access: LedgerAccess, nodes: Sequence[LedgerNode], query: LedgerQuery, entry: str = ""
+    network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess], query: LedgerQuery, entry: str = ""
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """As `LedgerReader.follow`. With `entry`, the only block is the one with this number or hash, or with this
     transaction. Raises PodUnavailable."""
     proposers = Proposers(network)
 
-    def follow_cluster(cluster_nodes: Sequence[LedgerNode]) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+    def follow_cluster(cluster_nodes: Sequence[NodeAccess]) -> AsyncGenerator[NodeHeight | LedgerBlock]:
         return _follow_cluster(network, access, cluster_nodes, query, entry, proposers)
 
     async with aclosing(follow_clusters(access, nodes, follow_cluster)) as entries:
@@ -47,7 +47,7 @@ async def follow_in_pods(
 async def _follow_cluster(
     network: Network,
     access: LedgerAccess,
-    nodes: Sequence[LedgerNode],
+    nodes: Sequence[NodeAccess],
     query: LedgerQuery,
     entry: str,
     proposers: Proposers,
@@ -77,7 +77,7 @@ async def _follow_cluster(
 class _PodReport:
     """Turns what the pod says into heights and blocks. A node's failure to send a block is the problem of its height."""
 
-    def __init__(self, nodes: Sequence[LedgerNode], proposers: Proposers, known: KnownContracts) -> None:
+    def __init__(self, nodes: Sequence[NodeAccess], proposers: Proposers, known: KnownContracts) -> None:
         self._nodes, self._proposers, self._known = nodes, proposers, known
         #: the last yielded height, by the index of the node
         self._heights: dict[int, NodeHeight] = {}

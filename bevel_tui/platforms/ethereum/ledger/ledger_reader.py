@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode, LedgerUnreadable, find_first_block
+from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess, find_first_block
 from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     list_contract_addresses,
     parse_quantity,
@@ -52,10 +52,10 @@ async def follow(
             async for entry in entries:
                 yield entry
         return
-    chain = Chain(network, access, nodes)
+    chain = ChainReader(network, access, nodes)
     cursor = _Cursor(chain, query)
     heights: dict[str, NodeHeight] = {}
-    answering: list[tuple[LedgerNode, NodeHeight]] = []
+    answering: list[tuple[NodeAccess, NodeHeight]] = []
     async with aclosing(join_streams([chain.meet_node(node) for node in chain.nodes])) as answers:
         async for node, height in answers:
             heights[node.endpoint.id] = height
@@ -101,16 +101,16 @@ async def follow(
 class _Cursor:
     """The next block to yield, and the nodes that have failed to send it."""
 
-    def __init__(self, chain: Chain, query: LedgerQuery) -> None:
+    def __init__(self, chain: ChainReader, query: LedgerQuery) -> None:
         self._chain, self._query = chain, query
         #: None until a node has answered
         self._next: int | None = None
         self._problems: dict[str, str] = {}
         #: the node that had most blocks at the start, and the problem of each node with another chain than it
-        self._reference: LedgerNode | None = None
+        self._reference: NodeAccess | None = None
         self._forks: dict[str, str] = {}
 
-    async def compare_chain(self, node: LedgerNode, height: NodeHeight) -> None:
+    async def compare_chain(self, node: NodeAccess, height: NodeHeight) -> None:
         """Note whether the newest block of a node differs from that of the first compared node. Such a node is not behind."""
         self._forks.pop(node.endpoint.id, None)
         self._reference = self._reference or node
@@ -125,7 +125,7 @@ class _Cursor:
                     "run `bevel-tui check` before you restart a node"
                 )
 
-    async def advance(self, node: LedgerNode, height: NodeHeight) -> AsyncGenerator[LedgerBlock]:
+    async def advance(self, node: NodeAccess, height: NodeHeight) -> AsyncGenerator[LedgerBlock]:
         """Yield the next blocks up to the height of a node. After an error, the next call goes on with the same block."""
         if height.height is None or node.endpoint.id in self._forks:
             return
@@ -142,7 +142,7 @@ class _Cursor:
             wanted = "blocks" if self._next is None else f"block {self._next}"
             self._problems[node.endpoint.id] = f"{wanted} cannot be read: {error.words}"
 
-    def add_problem(self, node: LedgerNode, height: NodeHeight) -> NodeHeight:
+    def add_problem(self, node: NodeAccess, height: NodeHeight) -> NodeHeight:
         """The height of a node with the reason why the node has not sent the next block."""
         problem = self._forks.get(node.endpoint.id) or self._problems.get(node.endpoint.id, "")
         return replace(height, problem=height.problem or problem)
@@ -152,13 +152,13 @@ async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
     """The block with this number or hash, or the transaction with this hash. Raises LedgerUnreadable."""
-    chain = Chain(network, access, await access.nodes("json-rpc"))
+    chain = ChainReader(network, access, await access.nodes("json-rpc"))
     if not re.fullmatch(r"\d+|0x[0-9a-fA-F]{64}", name):
         return None
     if all(node.target is None for node in chain.nodes):
         return await _read_in_pod(network, access, chain.nodes, name)
     problems: list[str] = []
-    answering_nodes: list[LedgerNode] = []
+    answering_nodes: list[NodeAccess] = []
     async with aclosing(join_streams([chain.meet_node(node) for node in chain.nodes])) as answers:
         async for node, height in answers:
             if height.height is None:
@@ -179,7 +179,7 @@ async def read(
 
 
 async def _read_in_pod(
-    network: Network, access: LedgerAccess, nodes: Sequence[LedgerNode], name: str
+    network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess], name: str
 ) -> LedgerBlock | LedgerTransaction | None:
     heights: dict[tuple[str, str], NodeHeight] = {}
     async with aclosing(follow_in_pods(network, access, nodes, LedgerQuery(follow=False), name)) as entries:
@@ -194,17 +194,17 @@ async def _read_in_pod(
     return None
 
 
-class Chain:
+class ChainReader:
     """Reads the blocks of one chain, and names their proposers."""
 
-    def __init__(self, network: Network, access: LedgerAccess, nodes: Sequence[LedgerNode]) -> None:
+    def __init__(self, network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess]) -> None:
         self._known = KnownContracts()
         self._look_up = partial(self._known.look_up, network, access)
         self.nodes = nodes
         self.is_quorum = network.platform.type == "quorum"
         self.proposers = Proposers(network)
 
-    async def find_start(self, node: LedgerNode, newest: int, query: LedgerQuery) -> int:
+    async def find_start(self, node: NodeAccess, newest: int, query: LedgerQuery) -> int:
         """The number of the first block that the query wants. Raises ProbeError."""
         if query.since is None:
             return max(newest + 1 - query.blocks, 0)
@@ -217,7 +217,7 @@ class Chain:
         first = await find_first_block(read_time, newest, query.since)
         return first if await read_time(first) >= query.since else newest + 1
 
-    async def read_blocks(self, node: LedgerNode, first: int, last: int) -> AsyncGenerator[LedgerBlock]:
+    async def read_blocks(self, node: NodeAccess, first: int, last: int) -> AsyncGenerator[LedgerBlock]:
         """Yield the blocks with these numbers as one node has them. Raises ProbeError, also at a missing block."""
         for start in range(first, last + 1, _BLOCKS):
             numbers = [hex(number) for number in range(start, min(start + _BLOCKS, last + 1))]
@@ -226,7 +226,7 @@ class Chain:
                     raise ProbeError("answer", "the node does not have it")
                 yield await self.complete_block(node, block)
 
-    async def read_entry(self, node: LedgerNode, name: str) -> LedgerBlock | LedgerTransaction | None:
+    async def read_entry(self, node: NodeAccess, name: str) -> LedgerBlock | LedgerTransaction | None:
         """The block with this number or hash, or the transaction with this hash, if a node has it. Raises ProbeError."""
         method, key = ("eth_getBlockByNumber", hex(int(name))) if name.isdigit() else ("eth_getBlockByHash", name)
         (block,) = await _request_blocks(node, method, [key])
@@ -242,7 +242,7 @@ class Chain:
             await self._look_up(list_contract_addresses([transaction], [receipt or {}]))
             return parse_transaction(transaction, receipt, quorum=self.is_quorum, known=self._known)
 
-    async def complete_block(self, node: LedgerNode, block: Mapping[str, Any]) -> LedgerBlock:
+    async def complete_block(self, node: NodeAccess, block: Mapping[str, Any]) -> LedgerBlock:
         """The block with the results of its transactions and its proposer. Raises ProbeError."""
         with _parsing(node):
             hashes = [str(entry["hash"]) for entry in block["transactions"] if isinstance(entry, Mapping)]
@@ -252,14 +252,14 @@ class Chain:
             await self._look_up(list_contract_addresses(block["transactions"], receipts.values()))
             return self.proposers.build_block(block, receipts, self._known)
 
-    async def meet_node(self, node: LedgerNode) -> AsyncGenerator[tuple[LedgerNode, NodeHeight]]:
+    async def meet_node(self, node: NodeAccess) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
         """Yield the height of a node once, after it has told its key."""
         height = await _ask_height(node)
         if height.height is not None:
             await self.identify(node)
         yield node, height
 
-    async def identify(self, node: LedgerNode) -> None:
+    async def identify(self, node: NodeAccess) -> None:
         """Note the address with which a node signs blocks, if it tells its key."""
         with suppress(ProbeError):
             (identity,) = await request_batch(node, [(self.proposers.identity_method, [])])
@@ -267,7 +267,7 @@ class Chain:
 
 
 @contextmanager
-def _parsing(node: LedgerNode) -> Iterator[None]:
+def _parsing(node: NodeAccess) -> Iterator[None]:
     """Raise ProbeError if the answer of a node has an unexpected form."""
     try:
         yield
@@ -276,7 +276,7 @@ def _parsing(node: LedgerNode) -> Iterator[None]:
         raise ProbeError("answer", message) from None
 
 
-async def _request_blocks(node: LedgerNode, method: str, keys: Sequence[str]) -> list[Any]:
+async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) -> list[Any]:
     """The blocks with these numbers or hashes. One that is too long has only the hashes of its transactions. Raises ProbeError."""
     node = allow_long_answers(node)
     try:
@@ -287,7 +287,7 @@ async def _request_blocks(node: LedgerNode, method: str, keys: Sequence[str]) ->
     return [block for key in keys for block in await _request_blocks(node, method, [key])]
 
 
-async def _ask_height(node: LedgerNode) -> NodeHeight:
+async def _ask_height(node: NodeAccess) -> NodeHeight:
     try:
         answer = (await request_batch(node, [("eth_blockNumber", [])]))[0]
         return _make_height(node, parse_quantity(answer))
@@ -297,7 +297,7 @@ async def _ask_height(node: LedgerNode) -> NodeHeight:
         return _make_height(node, None, "the node did not report its latest block")
 
 
-def _make_height(node: LedgerNode, height: int | None, problem: str = "") -> NodeHeight:
+def _make_height(node: NodeAccess, height: int | None, problem: str = "") -> NodeHeight:
     endpoint = node.endpoint
     return NodeHeight(
         node=endpoint.release,
@@ -309,8 +309,8 @@ def _make_height(node: LedgerNode, height: int | None, problem: str = "") -> Nod
 
 
 async def _watch_node(
-    access: LedgerAccess, node: LedgerNode, socket: LedgerNode | None
-) -> AsyncGenerator[tuple[LedgerNode, NodeHeight]]:
+    access: LedgerAccess, node: NodeAccess, socket: NodeAccess | None
+) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
     """Yield the height of a node after each new block, and at least every second without its WebSocket."""
     while True:
         if socket is not None and socket.target is not None:

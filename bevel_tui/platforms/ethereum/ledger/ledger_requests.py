@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerNode
+from bevel_tui.platforms.common.ledger_access import NodeAccess
 from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError
@@ -30,14 +30,14 @@ class BatchRefusedError(ProbeError):
     """A node has answered a whole batch with one error [Besu: JsonRpcArrayExecutor.java]."""
 
 
-def allow_long_answers(node: LedgerNode) -> LedgerNode:
+def allow_long_answers(node: NodeAccess) -> NodeAccess:
     """The node with enough time to send full blocks."""
     if node.target is None:
         return node
     return replace(node, target=replace(node.target, timeout=max(node.target.timeout, BLOCK_SECONDS)))
 
 
-async def request_batch(node: LedgerNode, requests: Sequence[Request], *, required: bool = False) -> list[Any]:
+async def request_batch(node: NodeAccess, requests: Sequence[Request], *, required: bool = False) -> list[Any]:
     """The results of `requests` (method, parameters) in their order. None for a request that the node refuses.
 
     Raises ProbeError if the node does not answer or refuses a `required` request, and ResponseTooLongError if a single result
@@ -65,7 +65,7 @@ def _describe_error(answer: Mapping[str, Any]) -> str:
     return f"{error.get('message')} ({error.get('code')})" if isinstance(error, Mapping) else "no answer"
 
 
-async def send_batch(node: LedgerNode, batch: Sequence[Request]) -> list[Mapping[str, Any]]:
+async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[Mapping[str, Any]]:
     """The answer to each request; empty if the node has left it out. Raises ProbeError."""
     if node.target is None:
         raise ProbeError("unreachable", f"only pods in {node.endpoint.cluster} can reach {node.endpoint.release}")

@@ -69,7 +69,7 @@ def _read_apis(settings: bytes, port: int) -> frozenset[str] | None:
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class SimulatedNode:
     """A running node, with the files that were mounted when it started."""
 
     site: Site
@@ -118,7 +118,7 @@ class Ledger:
         #: chain -> hash of a transaction -> the transaction, in the order of their arrival
         self._sent: dict[str, dict[str, SentTransaction]] = {}
         #: the nominal time of the last check, and public key -> connected nodes
-        self._links: tuple[float, dict[str, list[Node]]] = (-1.0, {})
+        self._links: tuple[float, dict[str, list[SimulatedNode]]] = (-1.0, {})
         #: pod UID -> host of a static peer -> its addresses when the node started
         self._resolved: dict[str, dict[str, frozenset[str]]] = {}
         #: pod UID -> the enodes that admin_addPeer has added to its static peers
@@ -151,7 +151,7 @@ class Ledger:
 
     # ------------------------------------------------------------ nodes
 
-    def nodes(self) -> Iterator[Node]:
+    def nodes(self) -> Iterator[SimulatedNode]:
         """All nodes whose pods are ready."""
         for site in self.world.sites.values():
             for pod in site.view.all("Pod"):
@@ -159,7 +159,7 @@ class Ledger:
                 if node is not None and is_ready(pod) and not self.world.troubles.is_hung(site.name, pod, 30303):
                     yield node
 
-    def node(self, site: Site, pod: MutableObject) -> Node | None:
+    def node(self, site: Site, pod: MutableObject) -> SimulatedNode | None:
         """The node in a pod. None if the pod has no node or no valid key."""
         files = self.world.mounted.get(pod["metadata"]["uid"])
         if not files:
@@ -176,7 +176,7 @@ class Ledger:
             static = ()
         static += tuple(self._added.get(pod["metadata"]["uid"], ()))
         genesis = files_by_name["genesis.json"].decode(errors="replace")
-        return Node(site, pod, key, genesis, static, files_by_name.get("config.toml", b""))
+        return SimulatedNode(site, pod, key, genesis, static, files_by_name.get("config.toml", b""))
 
     # ------------------------------------------------------------ chains
 
@@ -200,7 +200,7 @@ class Ledger:
         blocks.update(volumes, now)
         return blocks
 
-    def read_rules(self, node: Node) -> dict[str, int]:
+    def read_rules(self, node: SimulatedNode) -> dict[str, int]:
         """The rules of a node that differ from its genesis now."""
         return self.rule_clock.read_rules(node.site, node.pod, node.key.public)
 
@@ -209,16 +209,16 @@ class Ledger:
         self.rule_clock.skipped_to = max(self.rule_clock.skipped_to, moment)
         self._reconnect()
 
-    def gets_blocks(self, node: Node) -> bool:
+    def gets_blocks(self, node: SimulatedNode) -> bool:
         """Whether a node is connected to enough validators with its rules."""
         blocks = self.update(node.genesis)
         return self._identify_volume(node.chain, node) in blocks.front
 
-    def _identify_volume(self, chain: str, node: Node) -> str:
+    def _identify_volume(self, chain: str, node: SimulatedNode) -> str:
         """The identity of a node's data."""
         return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public)
 
-    def _group_connected_nodes(self, chain: str) -> Iterator[list[Node]]:
+    def _group_connected_nodes(self, chain: str) -> Iterator[list[SimulatedNode]]:
         """The running nodes of a chain, in groups of connected nodes."""
         remaining_nodes = {node.key.public: node for node in self.nodes() if node.chain == chain}
         while remaining_nodes:
@@ -251,7 +251,7 @@ class Ledger:
     def _find_tally(self, genesis: str) -> Tally:
         return self._tallies.setdefault(_identify_chain(genesis), Tally(_parse_genesis(genesis)[1]))
 
-    def vote(self, node: Node, candidate: str, join: bool) -> bool:
+    def vote(self, node: SimulatedNode, candidate: str, join: bool) -> bool:
         """Let a node vote in its next blocks, or when it has become a validator. Returns False for an invalid address.
 
         GoQuorum's votes count at once, although real ones need blocks, too.
@@ -266,7 +266,7 @@ class Ledger:
             tally.count_at_once()
         return True
 
-    def add_peer(self, node: Node, enode: str) -> bool:
+    def add_peer(self, node: SimulatedNode, enode: str) -> bool:
         """Add a static peer until the node restarts. Returns whether it is new."""
         if enode in node.static:
             return False
@@ -274,20 +274,20 @@ class Ledger:
         self._links = (-1.0, {})
         return True
 
-    def chain_id(self, node: Node) -> int:
+    def chain_id(self, node: SimulatedNode) -> int:
         """The chain's id."""
         return int((_parse_genesis(node.genesis)[0].get("config") or {}).get("chainId", 1337))
 
-    def validators(self, node: Node) -> list[str]:
+    def validators(self, node: SimulatedNode) -> list[str]:
         """The addresses of the chain's validators, with ``0x``."""
         return [f"0x{address}" for address in sorted(self.current(node.genesis))]
 
-    def _find_newest_block(self, node: Node) -> tuple[Branch, int]:
+    def _find_newest_block(self, node: SimulatedNode) -> tuple[Branch, int]:
         """The branch that a node has now, and the number of its newest block."""
         self._include_sent(node)
         return self.update(node.genesis).copy(self._identify_volume(node.chain, node))
 
-    def _include_sent(self, node: Node) -> None:
+    def _include_sent(self, node: SimulatedNode) -> None:
         """Create a block for each transaction of a node's chain that has reached the validators."""
         for sent in self._sent.get(node.chain, {}).values():
             if sent.place is None and sent.volume in self.update(node.genesis).front:
@@ -295,12 +295,12 @@ class Ledger:
                 blocks.copy(sent.volume)[0].made += 1
                 sent.place = self.update(node.genesis).copy(sent.volume)
 
-    def block_number(self, node: Node) -> int:
+    def block_number(self, node: SimulatedNode) -> int:
         """The number of a node's newest block. It equals the chain's while the node is connected to enough
         validators."""
         return self._find_newest_block(node)[1]
 
-    def send(self, node: Node, raw: str) -> str:
+    def send(self, node: SimulatedNode, raw: str) -> str:
         """Accept a raw transaction and return its hash. Raises Refused for any other data."""
         try:
             content = transactions.parse_raw_transaction(raw, node.key)
@@ -313,14 +313,14 @@ class Ledger:
         sent = SentTransaction(content, self._identify_volume(node.chain, node))
         return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
 
-    def read_accounts(self, node: Node, *, is_pending: bool) -> accounts.Accounts:
+    def read_accounts(self, node: SimulatedNode, *, is_pending: bool) -> accounts.Accounts:
         """The accounts after a node's newest block, and with `is_pending` after all received transactions."""
         sent = self._sent.get(node.chain, {})
         newest = self.block_number(node)
         contents = [item.content for item in sent.values() if is_pending or (item.place and item.place[1] <= newest)]
         return accounts.Accounts(_parse_genesis(node.genesis)[0].get("alloc") or {}, contents)
 
-    def transaction(self, node: Node, name: str) -> dict[str, Any] | None:
+    def transaction(self, node: SimulatedNode, name: str) -> dict[str, Any] | None:
         """A transaction by its hash, with its block. None until the node has that block."""
         sent = self._sent.get(node.chain, {}).get(name)
         branch, newest = self._find_newest_block(node)
@@ -332,7 +332,7 @@ class Ledger:
         place = {"blockNumber": hex(number), "blockHash": self.block_hash(node, number), "transactionIndex": "0x0"}
         return {**sent.content, **place}
 
-    def transactions_in(self, node: Node, number: int) -> list[dict[str, Any]]:
+    def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, Any]]:
         """The transactions in one of a node's blocks."""
         names = [
             name
@@ -341,18 +341,18 @@ class Ledger:
         ]
         return [content for name in names if (content := self.transaction(node, name)) is not None]
 
-    def proposer(self, node: Node, number: int) -> NodeKey | None:
+    def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
         """The key of the validator that proposed a block. None for the first block, or if no validator runs."""
         validators = self.current(node.genesis)
         keys = {other.key.address: other.key for other in self.nodes() if other.key.address in validators}
         return keys[sorted(keys)[number % len(keys)]] if number and keys else None
 
-    def block_hash(self, node: Node, number: int) -> str:
+    def block_hash(self, node: SimulatedNode, number: int) -> str:
         """A block's hash, which is equal on every node with the same branch of the chain."""
         branch = self._find_newest_block(node)[0].of(number)
         return "0x" + hashlib.sha256(f"{node.chain}{branch.name}{number}".encode()).hexdigest()
 
-    def timestamp(self, node: Node, number: int) -> int:
+    def timestamp(self, node: SimulatedNode, number: int) -> int:
         """The Unix time of a block. Its age follows from simulated time, and blocks are one period apart."""
         if number == 0:
             return int(str(_parse_genesis(node.genesis)[0].get("timestamp", "0x58ee40ba")), 16)
@@ -363,7 +363,7 @@ class Ledger:
 
     # ------------------------------------------------------------ peers
 
-    def peers(self, node: Node) -> list[Node]:
+    def peers(self, node: SimulatedNode) -> list[SimulatedNode]:
         """The nodes of the same chain that are connected to this one through the static nodes of either."""
         since, links = self._links
         current_time = self.world.clock.now()
@@ -372,9 +372,9 @@ class Ledger:
             self._links = (current_time, links)
         return links.get(node.key.public, [])
 
-    def _all_links(self) -> dict[str, list[Node]]:
+    def _all_links(self) -> dict[str, list[SimulatedNode]]:
         nodes = {node.key.public: node for node in self.nodes()}
-        links: dict[str, dict[str, Node]] = {public: {} for public in nodes}
+        links: dict[str, dict[str, SimulatedNode]] = {public: {} for public in nodes}
         for public, node in nodes.items():
             for peer_key in {match[1].lower() for match in map(_ENODE.match, node.static) if match} - {public}:
                 peer = nodes.get(peer_key)
@@ -404,7 +404,7 @@ class Ledger:
             return frozenset() if str(error) == "no such host" else frozenset({host})
         return frozenset(self.world.names.addresses(host)) if local is None else frozenset({host})
 
-    def _can_dial(self, node: Node, other: Node) -> bool:
+    def _can_dial(self, node: SimulatedNode, other: SimulatedNode) -> bool:
         namespace = node.pod["metadata"]["namespace"]
         addresses_by_host = self._resolved.get(node.pod["metadata"]["uid"], {})
         for entry in node.static:
@@ -440,13 +440,13 @@ class Ledger:
         return None
 
 
-def _dials_directly(node: Node, other: Node) -> bool:
+def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
     """Whether the start script of `node` has replaced the public name of `other` with its Service."""
     is_beside = node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
     return is_beside and any(PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ()))
 
 
-def _is_admitted(node: Node, peer: Node) -> bool:
+def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
     """Whether `peer` accepts a connection of `node`. Besu's allowlist reads the present list of static peers."""
     if b'p2p-interface="127.0.0.1"' not in peer.config:
         return True
@@ -487,7 +487,7 @@ def answer(ledger: Ledger, component: Component, body: Any) -> Any:
     return {**reply, "result": result}
 
 
-def _call_method(ledger: Ledger, node: Node, method: str, params: list[Any]) -> Any:
+def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> Any:
     if method == "eth_blockNumber":
         return hex(ledger.block_number(node))
     if method == "eth_chainId":
@@ -543,7 +543,7 @@ def _call_method(ledger: Ledger, node: Node, method: str, params: list[Any]) -> 
     return managers.call(ledger.world, node.site, node.pod, method, params, partial(ledger.send, node))
 
 
-def _read_client_version(node: Node) -> str:
+def _read_client_version(node: SimulatedNode) -> str:
     """The node's version text, from its image."""
     images = [str(container.get("image", "")) for container in node.pod["spec"]["containers"]]
     image = next((image for image in images if re.search(r"quorum|besu", image)), "besu:unknown")
@@ -551,7 +551,7 @@ def _read_client_version(node: Node) -> str:
     return f"{name}/v{image.rpartition(':')[2]}/sandbox-simulated"
 
 
-def _find_block(ledger: Ledger, node: Node, tag: str, *, full: bool) -> dict[str, Any] | None:
+def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) -> dict[str, Any] | None:
     """The block with a number or name. None if the node does not have it."""
     newest = ledger.block_number(node)
     try:
@@ -562,7 +562,7 @@ def _find_block(ledger: Ledger, node: Node, tag: str, *, full: bool) -> dict[str
     return _describe_block(ledger, node, number, full=full) if 0 <= number <= newest else None
 
 
-def _describe_block(ledger: Ledger, node: Node, number: int, *, full: bool) -> dict[str, Any]:
+def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, Any]:
     """A block with its transactions, or with their hashes only.
 
     With Clique and GoQuorum's IBFT, `miner` is the candidate of a vote.

@@ -33,7 +33,7 @@ class Refused(Exception):  # noqa: N818 - an answer, not a defect
 
 
 @dataclass(frozen=True, slots=True)
-class Manager:
+class SimulatedManager:
     """A running manager, with the files that were mounted when it started. `key` is its public key (base64)."""
 
     site: Site
@@ -64,7 +64,7 @@ class Payloads:
     markers: dict[str, str] = field(default_factory=dict)
 
 
-def manager_in(world: World, site: Site, pod: Object) -> Manager | None:
+def manager_in(world: World, site: Site, pod: Object) -> SimulatedManager | None:
     """The manager in a pod. None if the pod has none, or if it did not start with a configuration and a key."""
     files = {path.rpartition("/")[2]: data for path, data in world.mounted.get(pod["metadata"]["uid"], {}).items()}
     if not {"tm.pub", "tessera-config.json.tmpl"} <= files.keys():
@@ -79,10 +79,10 @@ def manager_in(world: World, site: Site, pod: Object) -> Manager | None:
         peers = frozenset(str(peer["url"]) for peer in config["peer"])
     except (ValueError, KeyError, TypeError, StopIteration):
         return None
-    return Manager(site, dict(pod), files["tm.pub"].decode(errors="replace").strip(), url, peers)
+    return SimulatedManager(site, dict(pod), files["tm.pub"].decode(errors="replace").strip(), url, peers)
 
 
-def _list_running_managers(world: World) -> Iterator[Manager]:
+def _list_running_managers(world: World) -> Iterator[SimulatedManager]:
     for site in world.sites.values():
         for pod in site.view.all("Pod"):
             manager = manager_in(world, site, pod)
@@ -90,7 +90,7 @@ def _list_running_managers(world: World) -> Iterator[Manager]:
                 yield manager
 
 
-def known_keys(world: World, manager: Manager) -> frozenset[str]:
+def known_keys(world: World, manager: SimulatedManager) -> frozenset[str]:
     """The public keys that a manager knows, its own among them."""
     everyone = {running_manager.uid: running_manager for running_manager in _list_running_managers(world)}
     urls = {uid: {running_manager.url, *running_manager.peers} for uid, running_manager in everyone.items()}
@@ -113,7 +113,7 @@ def known_keys(world: World, manager: Manager) -> frozenset[str]:
     return frozenset(keys.get(manager.uid, ()))
 
 
-def _find_receiver(world: World, manager: Manager, url: str) -> Component | None:
+def _find_receiver(world: World, manager: SimulatedManager, url: str) -> Component | None:
     """The component that receives a manager's requests to `url`. None if the manager cannot connect."""
     host = urlsplit(url).hostname or ""
     accepted = world.ledger(Payloads).accepted
@@ -125,7 +125,7 @@ def _find_receiver(world: World, manager: Manager, url: str) -> Component | None
     return reached_by_http(world, manager.site, manager.namespace, url, accepts)
 
 
-def own_manager(world: World, site: Site, pod: Object) -> Manager:
+def own_manager(world: World, site: Site, pod: Object) -> SimulatedManager:
     """The manager of a node. Raises Refused without one, or if it does not answer."""
     texts = [text for c in pod["spec"]["containers"] for text in (*(c.get("command") or ()), *(c.get("args") or ()))]
     texts += [data.decode(errors="replace") for data in world.mounted.get(pod["metadata"]["uid"], {}).values()]
@@ -139,21 +139,21 @@ def own_manager(world: World, site: Site, pod: Object) -> Manager:
     return manager
 
 
-def payload_of(world: World, manager: Manager, name: str) -> str | None:
+def payload_of(world: World, manager: SimulatedManager, name: str) -> str | None:
     """A payload (hexadecimal), if the manager can read it."""
     payloads = world.ledger(Payloads)
     payload, readers = payloads.stored.get(payloads.markers.get(name, name), ("", frozenset()))
     return payload if manager.key in readers else None
 
 
-def _store_payload(world: World, sender: Manager, payload: str) -> str:
+def _store_payload(world: World, sender: SimulatedManager, payload: str) -> str:
     """Store a payload (hexadecimal) that only the sender can read, and return its id of 64 bytes (hexadecimal)."""
     name = hashlib.sha512(f"{sender.key}{payload}".encode()).hexdigest()
     world.ledger(Payloads).stored[name] = (payload, frozenset({sender.key}))
     return name
 
 
-def _deliver_payload(world: World, sender: Manager, name: str, recipients: frozenset[str]) -> None:
+def _deliver_payload(world: World, sender: SimulatedManager, name: str, recipients: frozenset[str]) -> None:
     """Deliver a stored payload to the managers with these keys. Raises Refused for a key that the sender does not
     know."""
     for key in sorted(recipients - known_keys(world, sender)):

@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
-from bevel_tui.platforms.fabric.contracts.gateway import Committed, Gateway, open_gateway
+from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway
 from bevel_tui.platforms.fabric.contracts.messages import Proposal
 from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
@@ -114,7 +114,7 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
     )
 
 
-async def _send_test(network: Network, gateway: Gateway, channel: str) -> tuple[Proposal, Committed]:
+async def _send_test(network: Network, gateway: PeerGateway, channel: str) -> tuple[Proposal, Committed]:
     """A transaction that changes nothing: of the channel's first chaincode if it uses the contract API, or else of the peers' own."""
     chaincode = next((one for one in chaincodes(network) if channel in one.channels), None)
     if chaincode is None:
@@ -182,7 +182,7 @@ def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Pr
     return Proposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
 
 
-async def _require_chaincode(network: Network, gateway: Gateway, proposal: Proposal) -> None:
+async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: Proposal) -> None:
     """A chaincode that the preset lacks can be called if the channel has it, as in an adopted network. Raises BevelError(USAGE)."""
     if any(chaincode.name == proposal.chaincode for chaincode in chaincodes(network)):
         return
@@ -195,7 +195,7 @@ async def _require_chaincode(network: Network, gateway: Gateway, proposal: Propo
         )
 
 
-async def _read_definitions(gateway: Gateway, channel: str) -> dict[str, bytes]:
+async def _read_definitions(gateway: PeerGateway, channel: str) -> dict[str, bytes]:
     """The channel's definitions by name [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]."""
     answer = await gateway.evaluate(Proposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
     return {read_text(definition, 1): definition for definition in read_fields(answer).get(1, ())}

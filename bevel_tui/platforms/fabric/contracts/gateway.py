@@ -14,13 +14,13 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
 
 from bevel_tui.platforms.common.contract_access import ContractAccess
-from bevel_tui.platforms.common.ledger_access import LedgerNode, LedgerUnreadable
+from bevel_tui.platforms.common.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.fabric.chart_facts import fullname
 from bevel_tui.platforms.fabric.contracts import messages
 from bevel_tui.platforms.fabric.contracts.messages import Endorsed, Proposal, Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.names import fabric_roles
-from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError, Status, connect_grpc
@@ -67,7 +67,7 @@ class Committed:
 
 
 @dataclass(frozen=True, slots=True)
-class Gateway:
+class PeerGateway:
     """A connection to a peer, and the user who signs. `peer` names it in messages. All calls raise BevelError."""
 
     connection: GrpcConnection
@@ -157,7 +157,7 @@ async def read_signer(network: Network, access: ContractAccess, organization: Or
     if user and user not in users:
         remedy = f"Use one of: {', '.join(users)}. To get another user, add it to `fabric.users` of the organization, and deploy."
         raise BevelError(Code.USAGE, f"{organization.name} has no user named {printable(user)}.", remedy=remedy)
-    ref = ObjectRef("v1", "Secret", f"{user or ADMINISTRATOR}-msp", View(network).namespace(organization))
+    ref = ObjectRef("v1", "Secret", f"{user or ADMINISTRATOR}-msp", FabricView(network).namespace(organization))
     certificate, key = await _read_secret(access, organization.cluster, ref, "signcerts", "keystore")
     signer = Signer(msp_id(organization), certificate, key)
     try:
@@ -178,16 +178,16 @@ async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *ke
     return [base64.b64decode(data[key]) for key in keys]
 
 
-async def list_peers(network: Network, access: ContractAccess, organization: Organization) -> list[LedgerNode]:
+async def list_peers(network: Network, access: ContractAccess, organization: Organization) -> list[NodeAccess]:
     """The peers of an organization."""
-    names = {release.name for release in View(network).of_role(organization, "peer")}
+    names = {release.name for release in FabricView(network).of_role(organization, "peer")}
     nodes = await access.nodes("fabric-grpc")
     return [
         node for node in nodes if node.endpoint.organization == organization.name and node.endpoint.release in names
     ]
 
 
-async def read_authority(access: ContractAccess, peer: LedgerNode) -> str:
+async def read_authority(access: ContractAccess, peer: NodeAccess) -> str:
     """The certificate (PEM) of the CA that has issued a peer's TLS certificate. Raises BevelError."""
     if peer.trust is not None or peer.endpoint.trust is None:
         return peer.trust.pem if peer.trust else ""
@@ -195,7 +195,7 @@ async def read_authority(access: ContractAccess, peer: LedgerNode) -> str:
     return certificate.decode(errors="replace")
 
 
-def name_pod(peer: LedgerNode) -> str:
+def name_pod(peer: NodeAccess) -> str:
     """The name of a peer's pod."""
     return f"{fullname('fabric-peernode', peer.endpoint.release)}-0"
 
@@ -203,7 +203,7 @@ def name_pod(peer: LedgerNode) -> str:
 @asynccontextmanager
 async def open_gateway(
     network: Network, access: ContractAccess, organization: Organization, user: str = ""
-) -> AsyncIterator[Gateway]:
+) -> AsyncIterator[PeerGateway]:
     """Connect to the first peer that answers: by its public name, or else through the API server. Raises BevelError."""
     signer = await read_signer(network, access, organization, user)
     peers = await list_peers(network, access, organization)
@@ -216,7 +216,7 @@ async def open_gateway(
                 target = public_target
                 if target is None:
                     forwarding = access.forward_port(
-                        endpoint.cluster, View(network).namespace(organization), name_pod(peer), PEER_PORT
+                        endpoint.cluster, FabricView(network).namespace(organization), name_pod(peer), PEER_PORT
                     )
                     port = await stack.enter_async_context(forwarding)
                     target = Target(endpoint.host, port, "127.0.0.1", Dialer(), network.probe.timeout)
@@ -224,6 +224,6 @@ async def open_gateway(
             except (ProbeError, LedgerUnreadable) as error:
                 reasons.append(f"{endpoint.host if public_target else f'pod {name_pod(peer)}'}: {error}")
                 continue
-            yield Gateway(connection, signer, f"{endpoint.release} of {organization.name}", access)
+            yield PeerGateway(connection, signer, f"{endpoint.release} of {organization.name}", access)
             return
     raise BevelError(Code.LEDGER_UNREACHABLE, f"No peer of {organization.name} responds.", details=tuple(reasons))

@@ -13,7 +13,7 @@ from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.definitions.sources import locate_source, read_source
 from bevel_tui.platforms.fabric.names import chaincodes, list_stated_ids
 from bevel_tui.platforms.fabric.settings import Chaincode
-from bevel_tui.platforms.fabric.steps.release_builder import View
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
@@ -30,7 +30,7 @@ def choose_name(network: Network, source: ContractSource, preset_folder: Path | 
 
 def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network:
     """The network with this chaincode. Settings that the request omits stay as they are. Raises BevelError(USAGE)."""
-    name, settings = choose_name(network, source, preset_folder), View(network).platform
+    name, settings = choose_name(network, source, preset_folder), FabricView(network).platform
     entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
     folder = source.path.resolve()
     if name in entries and not source.name and not _has_source(entries[name], folder, preset_folder):

@@ -11,7 +11,7 @@ from bevel_tui.platforms.fabric.health.issued_certificates import check_certific
 from bevel_tui.platforms.fabric.health.node_figures import describe_metrics
 from bevel_tui.platforms.fabric.health.probes import fabric_ca, fabric_grpc, fabric_operations
 from bevel_tui.platforms.fabric.health.transaction import prove
-from bevel_tui.reachability.ledger_questions import Probe
+from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -58,13 +58,13 @@ POD_PROBES = {OPERATIONS: PodProbe("healthz", _judge_health)}
 
 CHECKS = Checks(
     probes={
-        OPERATIONS: Probe(_probe_operations),
-        "fabric-ca": Probe(_probe_ca),
-        "fabric-grpc": Probe(_probe_grpc, ("h2",)),
+        OPERATIONS: ProtocolProbe(_probe_operations),
+        "fabric-ca": ProtocolProbe(_probe_ca),
+        "fabric-grpc": ProtocolProbe(_probe_grpc, ("h2",)),
     },
     pod_probes=lambda network: POD_PROBES,
     asked_again=lambda network: frozenset({OPERATIONS}),
-    preliminary_probes={OPERATIONS: Probe(_probe_operations_quickly)},
+    preliminary_probes={OPERATIONS: ProtocolProbe(_probe_operations_quickly)},
     is_synchronized=channel_agreement.is_synchronized,
     compare=(channel_agreement.compare,),
     common=channel_agreement.describe_channels,

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.exposure import NamespaceObjects, find_docker_sockets, find_secret_readers
-from bevel_tui.platforms.fabric.steps.release_builder import View
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.http import as_json, http
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -57,7 +57,7 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
             "every pod of the cluster can reach its CouchDB", code="exposure-admin-port", evidence=tuple(services)
         )
     yield from find_secret_readers(objects)
-    if not View(network).builds_chaincode(organization):
+    if not FabricView(network).builds_chaincode(organization):
         yield from find_docker_sockets(objects)
 
 

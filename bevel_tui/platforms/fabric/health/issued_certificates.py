@@ -12,18 +12,18 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, Pods
+from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, REVOCATIONS, subject_values
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, ca_admin_name, ca_admin_secret
 from bevel_tui.platforms.fabric.exposure.password_steps import list_identities
 from bevel_tui.platforms.fabric.images import choose_ca_image
-from bevel_tui.platforms.fabric.steps.release_builder import View
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.exposure_kinds import CERTIFICATES
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import Volume, project_secret, read_reports
+from bevel_tui.records.restricted_job import JobVolume, project_secret, read_reports
 from bevel_tui.records.shell import quoted, read_script
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ _JOB_HOST = re.compile(r".+-certs-job-\w+")
 _REMEDY = "Revoke them with this command. Leave out those that you have requested yourself, such as for applications."
 
 
-async def check_certificates(network: Network, pods: Pods) -> list[CheckResult]:
+async def check_certificates(network: Network, pods: PodRunner) -> list[CheckResult]:
     """One result for each organization that a closing has changed in the clusters of `pods`. It logs in to the CAs as their administrator."""
     return [
         judge(network, organization, await pods.run(build_command(network, organization)))
@@ -47,7 +47,7 @@ async def check_certificates(network: Network, pods: Pods) -> list[CheckResult]:
 
 def build_command(network: Network, organization: Organization) -> PodCommand:
     """The command that lists the certificates. Its pod mounts no private key."""
-    view = View(network)
+    view = FabricView(network)
     sources = [
         project_secret(CA_CERTS, {"tls.crt": "ca.crt"}),
         project_secret(ca_admin_secret(organization), {CA_ADMIN: "password"}),
@@ -70,7 +70,7 @@ def build_command(network: Network, organization: Organization) -> PodCommand:
             "CA_ADMIN": ca_admin_name(organization),
             "CA_ADDRESS": view.ca_address(organization),
         },
-        mounts=(Volume("keys", "/keys", {"projected": {"sources": sources}}),),
+        mounts=(JobVolume("keys", "/keys", {"projected": {"sources": sources}}),),
     )
 
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
-from bevel_tui.platforms.common.pod_commands import PodCommand, Pods, nothing_sent
+from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
@@ -21,7 +21,7 @@ from bevel_tui.protobuf import read_number
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import Volume, read_reports
+from bevel_tui.records.restricted_job import JobVolume, read_reports
 from bevel_tui.records.shell import kubectl, read_script
 
 ROLE = "fabric-transaction"
@@ -29,7 +29,7 @@ ROLE = "fabric-transaction"
 PATIENCE = 30
 
 
-async def prove(network: Network, pods: Pods) -> CheckResult:
+async def prove(network: Network, pods: PodRunner) -> CheckResult:
     """Send the transaction and find it at every endorsing organization. The result is `skipped` if none can be sent."""
     all_chaincodes = [
         definition for chaincode in chaincodes(network) for definition in split_by_channel(network, chaincode)
@@ -84,7 +84,7 @@ def command(
             "ENDORSERS": " ".join(f"{member.name}={planned.endorser(member)}" for member in members),
             "PATIENCE": str(PATIENCE),
         },
-        mounts=(Volume("keys", "/keys", {"projected": {"sources": material}}),),
+        mounts=(JobVolume("keys", "/keys", {"projected": {"sources": material}}),),
         seconds=3 * PATIENCE,
     )
 

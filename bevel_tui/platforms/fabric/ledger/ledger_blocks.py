@@ -13,7 +13,7 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
-from bevel_tui.platforms.fabric.ledger.ledger_identities import Identity, read_identity, read_orderer
+from bevel_tui.platforms.fabric.ledger.ledger_identities import CertificateOwner, read_identity, read_orderer
 from bevel_tui.protobuf import read_fields
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 
@@ -226,7 +226,7 @@ def _read_time(text: str | None) -> float | None:
     return datetime.fromisoformat(text).timestamp() if text else None
 
 
-def _describe_identity(identity: Identity, organizations: Mapping[str, str]) -> str:
+def _describe_identity(identity: CertificateOwner, organizations: Mapping[str, str]) -> str:
     owner = organizations.get(identity.msp, identity.msp)
     return f"{identity.name} of {owner}" if identity.name else owner
 

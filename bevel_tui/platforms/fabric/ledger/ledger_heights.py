@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Iterator
 from dataclasses import dataclass
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerNode
+from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess
 from bevel_tui.platforms.fabric.health.channel_agreement import read_consenters, read_heights
 from bevel_tui.platforms.fabric.names import channels
-from bevel_tui.platforms.fabric.steps.release_builder import View
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import NodeHeight
@@ -20,7 +20,7 @@ _PAUSES = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class FabricNode:
     """A peer or an orderer. `operations` is the address of its metrics inside the cluster."""
 
     organization: Organization
@@ -31,7 +31,7 @@ class Node:
     operations: str
 
 
-def list_nodes(view: View, channel: str = "") -> list[Node]:
+def list_nodes(view: FabricView, channel: str = "") -> list[FabricNode]:
     """All peers and orderers with their channels, or only those of one channel."""
     names = [each.name for each in channels(view.network) if channel in {"", each.name}]
     members = {each.name: each.participants for each in channels(view.network)}
@@ -41,7 +41,7 @@ def list_nodes(view: View, channel: str = "") -> list[Node]:
         for role in ("orderer", "peer"):
             joined = tuple(name for name in names if role == "orderer" or organization.name in members[name])
             nodes += [
-                Node(
+                FabricNode(
                     organization,
                     release.name,
                     role if role == "orderer" else "",
@@ -76,7 +76,7 @@ class Heights:
         self.blocks = 0
         self._heights: dict[tuple[str, str, str], _Height] = {}
 
-    def read_metrics(self, node: Node, metrics: str) -> Iterator[NodeHeight]:
+    def read_metrics(self, node: FabricNode, metrics: str) -> Iterator[NodeHeight]:
         """Read the heights in a node's metrics."""
         lengths = dict(entry.rsplit(":", 1) for entry in read_heights(metrics).split())
         consenters = dict(entry.rsplit(":", 1) for entry in read_consenters(metrics).split())
@@ -92,14 +92,14 @@ class Heights:
                 state.metrics_problem = "its metrics do not report the height of this channel"
             yield from _report(node, channel, state)
 
-    def read_silence(self, node: Node, problem: str) -> Iterator[NodeHeight]:
+    def read_silence(self, node: FabricNode, problem: str) -> Iterator[NodeHeight]:
         """Note why a node's metrics cannot be read."""
         for channel in node.channels:
             state = self._find(node, channel)
             state.metrics_problem = problem
             yield from _report(node, channel, state)
 
-    def read_block(self, node: Node, channel: str, number: int) -> Iterator[NodeHeight]:
+    def read_block(self, node: FabricNode, channel: str, number: int) -> Iterator[NodeHeight]:
         """Note that a peer has this block."""
         self.blocks += 1
         state = self._find(node, channel)
@@ -107,17 +107,17 @@ class Heights:
         state.has_given_blocks, state.blocks_problem = True, ""
         yield from _report(node, channel, state)
 
-    def refuse_blocks(self, node: Node, channel: str, problem: str) -> Iterator[NodeHeight]:
+    def refuse_blocks(self, node: FabricNode, channel: str, problem: str) -> Iterator[NodeHeight]:
         """Note why the blocks of a peer cannot be read."""
         state = self._find(node, channel)
         state.blocks_problem = problem
         yield from _report(node, channel, state)
 
-    def _find(self, node: Node, channel: str) -> _Height:
+    def _find(self, node: FabricNode, channel: str) -> _Height:
         return self._heights.setdefault((node.organization.name, node.release, channel), _Height(role=node.role))
 
 
-def _report(node: Node, channel: str, state: _Height) -> Iterator[NodeHeight]:
+def _report(node: FabricNode, channel: str, state: _Height) -> Iterator[NodeHeight]:
     problem = state.blocks_problem or ("" if state.has_given_blocks else state.metrics_problem)
     height = NodeHeight(
         node=node.release,
@@ -134,7 +134,7 @@ def _report(node: Node, channel: str, state: _Height) -> Iterator[NodeHeight]:
 
 
 async def follow_node(
-    heights: Heights, node: Node, access: LedgerAccess, reached: LedgerNode
+    heights: Heights, node: FabricNode, access: LedgerAccess, reached: NodeAccess
 ) -> AsyncGenerator[NodeHeight]:
     """Yield what changes at a node that is reached from this machine: every few seconds, and soon after a new block."""
     while True:
@@ -150,7 +150,7 @@ async def follow_node(
                 break
 
 
-async def _read_metrics(node: LedgerNode) -> tuple[str, str]:
+async def _read_metrics(node: NodeAccess) -> tuple[str, str]:
     """A node's metrics, or why there are none."""
     if node.target is None:
         return "", "only pods in its cluster can reach it"

@@ -10,28 +10,28 @@ from typing import NamedTuple
 from bevel_tui.protobuf import read_fields
 
 
-class Identity(NamedTuple):
+class CertificateOwner(NamedTuple):
     """The owner of a certificate. `name` is its common name."""
 
     msp: str
     name: str
 
 
-def read_identity(entry: str | Mapping[str, str] | None) -> Identity:
+def read_identity(entry: str | Mapping[str, str] | None) -> CertificateOwner:
     """An identity as configtxlator prints it: decoded for creators, as bytes for endorsers. None: nobody signed."""
     if entry is None:
-        return Identity("", "")
+        return CertificateOwner("", "")
     if isinstance(entry, str):
         return _read_serialized(base64.b64decode(entry))
-    return Identity(str(entry["mspid"]), read_common_name(base64.b64decode(entry["id_bytes"] or "")))
+    return CertificateOwner(str(entry["mspid"]), read_common_name(base64.b64decode(entry["id_bytes"] or "")))
 
 
-def _read_serialized(data: bytes) -> Identity:
+def _read_serialized(data: bytes) -> CertificateOwner:
     fields = read_fields(data)
-    return Identity(fields.get(1, [b""])[0].decode(errors="replace"), read_common_name(fields.get(2, [b""])[0]))
+    return CertificateOwner(fields.get(1, [b""])[0].decode(errors="replace"), read_common_name(fields.get(2, [b""])[0]))
 
 
-def read_orderer(metadata: bytes) -> Identity | None:
+def read_orderer(metadata: bytes) -> CertificateOwner | None:
     """The orderer that signed a block. None for the first block of a channel, which nobody signs."""
     for signature in read_fields(metadata).get(2, ()):
         for header in read_fields(signature).get(1, ()):

@@ -12,10 +12,10 @@ from typing import NamedTuple
 from bevel_tui.platforms.common.ledger_access import WATCH, LedgerAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
-from bevel_tui.platforms.fabric.ledger.ledger_heights import OPERATIONS, Heights, Node, follow_node, list_nodes
+from bevel_tui.platforms.fabric.ledger.ledger_heights import OPERATIONS, FabricNode, Heights, follow_node, list_nodes
 from bevel_tui.platforms.fabric.ledger.ledger_script import find_command, follow_command
 from bevel_tui.platforms.fabric.names import channels
-from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network, Organization
@@ -33,7 +33,7 @@ class ChannelGroup(NamedTuple):
     readers: tuple[Organization, ...]
 
 
-def group_channels(view: View, clusters: Collection[str], channel: str = "") -> list[ChannelGroup]:
+def group_channels(view: FabricView, clusters: Collection[str], channel: str = "") -> list[ChannelGroup]:
     """All channels, or only one, in as few groups as possible.
 
     Raises PodUnavailable if no organization in these clusters can read any of them.
@@ -62,7 +62,7 @@ async def follow(
     network: Network, access: LedgerAccess, query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """See `LedgerReader.follow`."""
-    view = View(network)
+    view = FabricView(network)
     groups = group_channels(view, access.clusters, query.channel)
     reached = {node.endpoint.service: node for node in await access.nodes(OPERATIONS) if node.target is not None}
     nodes = list_nodes(view, query.channel)
@@ -94,12 +94,12 @@ class _GroupReader:
 
     def __init__(
         self,
-        view: View,
+        view: FabricView,
         access: LedgerAccess,
         query: LedgerQuery,
         group: ChannelGroup,
         heights: Heights,
-        nodes: Sequence[Node],
+        nodes: Sequence[FabricNode],
         *,
         has_heights: bool,
     ) -> None:
@@ -178,7 +178,7 @@ async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
     """See `LedgerReader.read`. The hash of a block is searched among the newest blocks of each channel."""
-    view, wanted = View(network), name.lower().removeprefix("0x")
+    view, wanted = FabricView(network), name.lower().removeprefix("0x")
     if not re.fullmatch(r"[0-9a-f]{1,64}", wanted):
         return None
     for group in group_channels(view, access.clusters, channel):
@@ -195,7 +195,7 @@ async def read(
     return None
 
 
-async def _search_group(view: View, access: LedgerAccess, group: ChannelGroup, name: str) -> AsyncGenerator[str]:
+async def _search_group(view: FabricView, access: LedgerAccess, group: ChannelGroup, name: str) -> AsyncGenerator[str]:
     """The lines of the first pod that a cluster allows. Raises PodUnavailable."""
     for reader in group.readers:
         command = find_command(view, reader, group.channels, name, seconds=_SEARCH)

@@ -15,9 +15,9 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
 from bevel_tui.platforms.fabric.images import choose_tools_image
-from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
-from bevel_tui.records.restricted_job import Volume
+from bevel_tui.records.restricted_job import JobVolume
 from bevel_tui.records.shell import read_script
 
 ROLE = "fabric-ledger"
@@ -30,7 +30,7 @@ SEARCHED = 100
 
 
 def follow_command(
-    view: View,
+    view: FabricView,
     reader: Organization,
     starts: Mapping[str, int],
     *,
@@ -55,14 +55,16 @@ def follow_command(
     return _make_command(view, reader, "follow_blocks.sh", environment, seconds)
 
 
-def find_command(view: View, reader: Organization, channels: Sequence[str], name: str, *, seconds: int) -> PodCommand:
+def find_command(
+    view: FabricView, reader: Organization, channels: Sequence[str], name: str, *, seconds: int
+) -> PodCommand:
     """Print the block with this number or hash, or with the transaction of this id. For a hash it prints the newest blocks
     until the pod is deleted."""
     return _make_command(view, reader, "find_block.sh", {"CHANNELS": " ".join(channels)}, seconds, (name,))
 
 
 def _make_command(
-    view: View,
+    view: FabricView,
     reader: Organization,
     script_name: str,
     environment: Mapping[str, str],
@@ -92,7 +94,7 @@ def _make_command(
             "SEARCHED": str(SEARCHED),
             **environment,
         },
-        mounts=(Volume("keys", "/keys/msp", material),),
+        mounts=(JobVolume("keys", "/keys/msp", material),),
         memory="256Mi",
         seconds=seconds,
     )

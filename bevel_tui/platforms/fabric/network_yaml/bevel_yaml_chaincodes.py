@@ -9,18 +9,18 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Node, Part, Reading
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, Reading, YamlValue
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.settings import Chaincode
 
 
-def read(reading: Reading, part: Part) -> None:
+def read(reading: Reading, part: ImportedPlatform) -> None:
     """Add the chaincodes that a preset can hold to `part`. Note the reason for leaving out others.
 
     Bevel's deployment installs no chaincode. Its users run further playbooks afterwards.
     """
     chaincodes: dict[str, dict[str, Any]] = {}
-    places: dict[str, list[Node]] = {}
+    places: dict[str, list[YamlValue]] = {}
     for organization in reading.organizations:
         for peer in organization.get("services").items("peers"):
             # `chaincode` with a single mapping is the key's older name
@@ -55,7 +55,7 @@ def read(reading: Reading, part: Part) -> None:
         part.platform["chaincodes"] = valid_chaincodes
 
 
-def _read_chaincode(reading: Reading, node: Node) -> dict[str, Any]:
+def _read_chaincode(reading: Reading, node: YamlValue) -> dict[str, Any]:
     chaincode: dict[str, Any] = {"name": node.text("name").lower(), "version": node.text("version", "1")}
     if node.text("sequence", "1").isdigit():
         chaincode["sequence"] = int(node.text("sequence", "1"))
@@ -83,7 +83,7 @@ def _read_chaincode(reading: Reading, node: Node) -> dict[str, Any]:
 _SPECIAL = re.compile(r"[^A-Za-z0-9_.,:/@%+=-]")
 
 
-def _read_arguments(node: Node) -> list[str] | None:
+def _read_arguments(node: YamlValue) -> list[str] | None:
     """``\"init\",\"a\"`` as a list of words. None for an empty text."""
     text = node.data if isinstance(node.data, str) else ""
     if not text:
@@ -126,7 +126,7 @@ def _find_channels(reading: Reading, name: str) -> dict[str, Any]:
     return {"channel": channel} if channel and channels[channel] else {}
 
 
-def _read_collections(reading: Reading, node: Node) -> list[dict[str, Any]]:
+def _read_collections(reading: Reading, node: YamlValue) -> list[dict[str, Any]]:
     """The collections that Bevel's playbooks pass to Fabric. Raises ValueError with a sentence for users.
 
     [roles/helm_component/templates/approve_chaincode_job.tpl]
@@ -150,7 +150,7 @@ def _read_collections(reading: Reading, node: Node) -> list[dict[str, Any]]:
     return [{**collection, "organizations": list(collection["organizations"])} for collection in collections]
 
 
-def _is_supported(reading: Reading, part: Part, chaincode: dict[str, Any], nodes: list[Node]) -> bool:
+def _is_supported(reading: Reading, part: ImportedPlatform, chaincode: dict[str, Any], nodes: list[YamlValue]) -> bool:
     """Whether a preset can hold the chaincode that `nodes` describe. Otherwise the reason is noted."""
     reason = "" if chaincode.get("external") is None else _find_version_problem(part)
     try:
@@ -174,6 +174,6 @@ def _is_supported(reading: Reading, part: Part, chaincode: dict[str, Any], nodes
     return not reason
 
 
-def _find_version_problem(part: Part) -> str:
+def _find_version_problem(part: ImportedPlatform) -> str:
     version = str(part.platform.get("version", ""))
     return f"Fabric {version} peers do not support chaincodes that run as servers" if version.startswith("2.2") else ""

@@ -4,17 +4,19 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Node, Part, Reading
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, Reading, YamlValue
 from bevel_tui.platforms.fabric.images import BEVEL_VERSIONS, SUPPORTED_VERSIONS, is_supported
 from bevel_tui.platforms.fabric.names import CONSORTIUM
 from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_chaincodes
 from bevel_tui.platforms.fabric.settings import Fabric
 
 
-def read(reading: Reading) -> Part:
+def read(reading: Reading) -> ImportedPlatform:
     """Read the settings of a Fabric network."""
     network = reading.network
-    part = Part({"type": "fabric"}, "fabric", {}, founds=lambda node: bool(node.get("services", "orderers").data))
+    part = ImportedPlatform(
+        {"type": "fabric"}, "fabric", {}, founds=lambda node: bool(node.get("services", "orderers").data)
+    )
     _refuse_settings(reading)
     _read_version(network, part)
     for organization in reading.organizations:
@@ -34,7 +36,7 @@ def read(reading: Reading) -> Part:
     return part
 
 
-def _read_version(network: Node, part: Part) -> None:
+def _read_version(network: YamlValue, part: ImportedPlatform) -> None:
     version, node = network.text("version"), network.get("version")
     # the operator mode, which is refused, has versions of its own
     nearest = next((known for known in BEVEL_VERSIONS if known.rpartition(".")[0] == version.rpartition(".")[0]), None)
@@ -67,7 +69,7 @@ def _refuse_settings(reading: Reading) -> None:
             node.whole()
 
 
-def _read_organization(reading: Reading, part: Part, organization: Node) -> None:
+def _read_organization(reading: Reading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     orderers, peers = services.items("orderers"), services.items("peers")
@@ -94,7 +96,7 @@ def _read_organization(reading: Reading, part: Part, organization: Node) -> None
     part.roles[name] = roles
 
 
-def _read_user(node: Node) -> dict[str, Any]:
+def _read_user(node: YamlValue) -> dict[str, Any]:
     identity = node.text("identity")
     if identity != identity.lower():
         node.get("identity").note(
@@ -104,7 +106,7 @@ def _read_user(node: Node) -> dict[str, Any]:
     return {"name": identity.lower(), **({"attributes": attributes} if attributes else {})}
 
 
-def _read_channel(reading: Reading, part: Part, node: Node) -> dict[str, Any] | None:
+def _read_channel(reading: Reading, part: ImportedPlatform, node: YamlValue) -> dict[str, Any] | None:
     name = node.text("channel_name")
     for item in node.get("orderer").items_or_one():  # older files have one
         item.text("name")
@@ -132,7 +134,7 @@ def _read_channel(reading: Reading, part: Part, node: Node) -> dict[str, Any] | 
     return channel
 
 
-def _note_partial_join(part: Part, item: Node, participant: str) -> None:
+def _note_partial_join(part: ImportedPlatform, item: YamlValue, participant: str) -> None:
     """Note a channel that only some peers of an organization join, because a preset lets all of them join."""
     peers = item.items("peers")
     for peer in peers:
@@ -146,7 +148,7 @@ def _note_partial_join(part: Part, item: Node, participant: str) -> None:
         )
 
 
-def _has_default_channels(part: Part) -> bool:
+def _has_default_channels(part: ImportedPlatform) -> bool:
     """Whether the channels equal those of a preset without any."""
     everyone = [name for name, roles in part.roles.items() if roles["peers"]]
     return list(part.platform["channels"]) == [{"name": "allchannel", "participants": everyone}]

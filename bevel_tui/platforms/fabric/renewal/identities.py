@@ -17,9 +17,9 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     EARLIER_SERIALS,
     USER_STATE,
     AuthorityCopy,
+    EnrolledIdentity,
     HeldCertificate,
     Identities,
-    Identity,
     replaced_by,
     subject_values,
 )
@@ -84,7 +84,7 @@ def _make_identity(
     certificates: tuple[HeldCertificate, ...],
     authorities: tuple[AuthorityCopy, ...],
     marks: Mapping[str, str],
-) -> Identity | None:
+) -> EnrolledIdentity | None:
     try:
         certificate = certificates[0].parsed
     except ValueError:
@@ -94,7 +94,9 @@ def _make_identity(
     if not role or not enrolment:
         return None
     earlier_serials = frozenset(int(text, 16) for text in re.findall("[0-9a-f]+", marks.get(EARLIER_SERIALS, "")))
-    return Identity(name, enrolment, role, certificates, authorities, marks.get(USER_STATE, ""), earlier_serials)
+    return EnrolledIdentity(
+        name, enrolment, role, certificates, authorities, marks.get(USER_STATE, ""), earlier_serials
+    )
 
 
 def _decode_certificate(data: Mapping[str, str], key: str) -> bytes:

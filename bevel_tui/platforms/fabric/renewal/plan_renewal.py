@@ -6,7 +6,7 @@ An orderer's public key identifies it as a consenter, so with the same key it ke
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.renewal.renewal_records import Identity, Node
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.fabric.exposure.password_names import ca_admin_name
 from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, releases
@@ -76,12 +76,12 @@ def authority_workload(network: Network, organization: Organization) -> str:
     return full_name("fabric-ca-server", authority(network, organization))
 
 
-def workload(one: Identity) -> str:
+def workload(one: EnrolledIdentity) -> str:
     """The StatefulSet of an orderer or peer."""
     return f"fabric-{'orderernode' if one.role == 'orderer' else 'peernode'}-{one.name}"
 
 
-def node(network: Network, one: Identity, namespace: str, fingerprint: str) -> Node:
+def node(network: Network, one: EnrolledIdentity, namespace: str, fingerprint: str) -> RenewedNode:
     """The expected state of a node. Orderers report their channels only in networks without a system channel."""
     asks = one.role == "orderer" and not has_system_channel(network)
-    return Node(one.name, f"{one.name}.{namespace}", _PORTS[one.role], fingerprint, asks)
+    return RenewedNode(one.name, f"{one.name}.{namespace}", _PORTS[one.role], fingerprint, asks)

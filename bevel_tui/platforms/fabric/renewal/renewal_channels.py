@@ -11,14 +11,14 @@ import base64
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, Change
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
-from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import SCRATCH, Volume, read_reports, restricted_job
+from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.shell import read_script
 
 #: the value of the Job's label for its purpose
@@ -32,7 +32,7 @@ _DEFINITIONS = r"""
 def text: (try @base64d catch "") | gsub("\\s"; "");
 def same($other): type == "string" and text == ($other | text);
 """
-#: by kind of `Change`
+#: by kind of `CertificateChange`
 CHANGES = {
     "replace": "walk(if same($old) then $new else . end)",
     "add": ".admins |= (if any(.[]?; same($new)) then . else (. // []) + [$new] end)",
@@ -57,14 +57,14 @@ def job(
     labels: Mapping[str, str],
     network: Network,
     organization: Organization,
-    change: Change,
+    change: CertificateChange,
     pod: Mapping[str, Any] | None = None,
 ) -> dict[str, Any] | None:
     """The Job as JSON. None for an organization without channels. `pod` is added to the pod's spec."""
     channel_names = changeable_channels(network, organization)
     if not channel_names:
         return None
-    view = View(network)
+    view = FabricView(network)
     source = view.ordered_by(organization)
     is_own_orderer = source is organization
     orderers = [
@@ -101,9 +101,13 @@ def job(
         deadline=lasts(channel_names),
         volumes=(
             SCRATCH,
-            Volume("msp", "/msp", {"secret": {"secretName": "admin-msp", "items": items}}),
-            Volume("orderer", "/orderer", {"configMap": trust}),
-            *([Volume("revocations", "/revocations", {"configMap": {"name": REVOCATIONS}})] if is_revocation else []),
+            JobVolume("msp", "/msp", {"secret": {"secretName": "admin-msp", "items": items}}),
+            JobVolume("orderer", "/orderer", {"configMap": trust}),
+            *(
+                [JobVolume("revocations", "/revocations", {"configMap": {"name": REVOCATIONS}})]
+                if is_revocation
+                else []
+            ),
         ),
         pod=pod,
     )

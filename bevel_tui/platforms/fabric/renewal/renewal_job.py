@@ -13,22 +13,22 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from bevel_tui.platforms.common.renewal.renewal_records import Answers, Enrolment, Node
+from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, RenewalResults, RenewedNode
 from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, MOUNT_PATH
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.restricted_job import SCRATCH, Volume, read_reports, restricted_job
+from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
 from bevel_tui.records.shell import read_script
 
 #: the value of the Job's label for its purpose
 ROLE_RENEWAL = "renewal"
 CONTAINER = "renewal"
-#: seconds to wait for one `Node`
+#: seconds to wait for one `RenewedNode`
 PATIENCE = 180
 #: the part of `PATIENCE` in which an orderer is asked at its pod's address, because DNS may not know its name yet
 POD_PATIENCE = 15
 
 
-def read(lines: Iterable[str]) -> Answers:
+def read(lines: Iterable[str]) -> RenewalResults:
     """The answers in a log. Other lines are skipped."""
     certificates: dict[int, bytes] = {}
     refusals: dict[int, str] = {}
@@ -51,7 +51,7 @@ def read(lines: Iterable[str]) -> Answers:
                 certificates[int(name)] = base64.b64decode(value)
             except binascii.Error:
                 refusals[int(name)] = "the response contains no certificate"
-    return Answers(certificates, refusals, nodes, complete)
+    return RenewalResults(certificates, refusals, nodes, complete)
 
 
 def job(
@@ -59,22 +59,22 @@ def job(
     namespace: str,
     labels: Mapping[str, str],
     image: str,
-    tasks: Sequence[Enrolment | Node],
+    tasks: Sequence[Enrolment | RenewedNode],
     *,
     ca_host: str = "",
     pod: Mapping[str, Any] | None = None,
 ) -> dict[str, Any]:
     """The Job as JSON. `ca_host` is a name in the CA's certificate. `pod` is added to the pod's spec."""
     secrets = {task.secret for task in tasks if isinstance(task, Enrolment)}
-    if any(isinstance(task, Node) and task.channels for task in tasks):
+    if any(isinstance(task, RenewedNode) and task.channels for task in tasks):
         secrets.add("admin-tls")
     volumes = [SCRATCH]
     if ca_host:
         only = [{"key": "tls.crt", "path": "tls.crt"}]  # never the CA's key
-        volumes.append(Volume("ca", "/keys/ca", {"secret": {"secretName": "fabric-ca-server-certs", "items": only}}))
-        volumes.append(Volume("passwords", MOUNT_PATH, {"secret": {"secretName": GENERATED, "optional": True}}))
+        volumes.append(JobVolume("ca", "/keys/ca", {"secret": {"secretName": "fabric-ca-server-certs", "items": only}}))
+        volumes.append(JobVolume("passwords", MOUNT_PATH, {"secret": {"secretName": GENERATED, "optional": True}}))
     for number, secret in enumerate(sorted(secrets)):
-        volumes.append(Volume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
+        volumes.append(JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
     return restricted_job(
         name,
         namespace,
@@ -96,6 +96,6 @@ def job(
     )
 
 
-def lasts(tasks: Sequence[Enrolment | Node]) -> int:
+def lasts(tasks: Sequence[Enrolment | RenewedNode]) -> int:
     """The Job's timeout in seconds, including two minutes for pulling its image."""
-    return 120 + sum(PATIENCE + 60 if isinstance(task, Node) else 35 for task in tasks)
+    return 120 + sum(PATIENCE + 60 if isinstance(task, RenewedNode) else 35 for task in tasks)

@@ -15,10 +15,10 @@ from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.renewal.users import name_user
-from bevel_tui.platforms.fabric.steps.release_builder import View
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import SCRATCH, Volume, project_secret, restricted_job
+from bevel_tui.records.restricted_job import SCRATCH, JobVolume, project_secret, restricted_job
 from bevel_tui.records.shell import read_script
 
 _ROLE = "revocation"
@@ -36,7 +36,7 @@ def build_revocation_job(
     """The Job as JSON. `ca` is the CA's certificate (PEM). `pod` is added to the pod's spec."""
     from cryptography.x509 import SubjectKeyIdentifier
 
-    view = View(network)
+    view = FabricView(network)
     namespace = view.namespace(organization)
     tasks = [f"identity {identity}" for identity in withdrawal.identities]
     tasks += [f"certificate {serial:x}" for serial in withdrawal.serials]
@@ -71,8 +71,8 @@ def build_revocation_job(
         deadline=240 + 30 * len(tasks),
         volumes=(
             SCRATCH,
-            Volume("keys", "/keys", {"projected": {"sources": keys}}),
-            Volume("passwords", password_names.MOUNT_PATH, passwords),
+            JobVolume("keys", "/keys", {"projected": {"sources": keys}}),
+            JobVolume("passwords", password_names.MOUNT_PATH, passwords),
         ),
         pod=pod,
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.renewal.renewal_records import Identity
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
 from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, identity_key
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.records.network import Organization
@@ -20,7 +20,7 @@ def list_users(organization: Organization) -> dict[str, Mapping[str, str]]:
     return {user.name: _select_attributes(user.attributes) for user in fabric_roles(organization).users}
 
 
-def read_attributes(user: Identity) -> dict[str, str]:
+def read_attributes(user: EnrolledIdentity) -> dict[str, str]:
     """The attributes in the certificate with which a user signs."""
     extensions = (extension for entry in user.held if not entry.profile for extension in entry.parsed.extensions)
     content = next((each.value.value for each in extensions if each.oid.dotted_string == _EXTENSION), b"{}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import SimulatedChannel, digest
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.workloads.connections import is_hung, reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
@@ -40,7 +40,7 @@ def _nodes_at_port(world: World, site: Site, port: int) -> Iterator[tuple[str, R
             yield digest(component.certificate), RunningNode(site, pod)
 
 
-def find_quorum(world: World, channel: Channel, orderers: Mapping[str, RunningNode], one: str) -> list[str]:
+def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode], one: str) -> list[str]:
     """The consenters of a channel that are connected with `one`, directly or through others."""
     active = {c for c in channel.consenters.values() if c in channel.orderers and c in orderers}
     if one not in active:
@@ -52,7 +52,7 @@ def find_quorum(world: World, channel: Channel, orderers: Mapping[str, RunningNo
     return sorted(connected, key=list(channel.consenters.values()).index)
 
 
-def find_leader(world: World, channel: Channel, orderers: Mapping[str, RunningNode]) -> str | None:
+def find_leader(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode]) -> str | None:
     """The certificate's digest of a channel's Raft leader. None if no group of connected consenters has a majority."""
     for consenter in channel.consenters.values():
         group = find_quorum(world, channel, orderers, consenter)
@@ -62,7 +62,7 @@ def find_leader(world: World, channel: Channel, orderers: Mapping[str, RunningNo
 
 
 def block_height(
-    world: World, channel: Channel, peer: str, where: RunningNode, orderers: Mapping[str, RunningNode]
+    world: World, channel: SimulatedChannel, peer: str, where: RunningNode, orderers: Mapping[str, RunningNode]
 ) -> int:
     """The block height of a peer. It has all blocks while it is connected to an orderer of the channel."""
     delivers = channel.orderers & orderers.keys()

@@ -37,7 +37,7 @@ class Database:
 
 
 @dataclass(slots=True)
-class Databases:
+class CaDatabases:
     """The databases of all CAs, by the digest of the CA's certificate."""
 
     by_authority: dict[str, Database] = field(default_factory=dict)
@@ -45,7 +45,7 @@ class Databases:
 
 def find_database(world: World, ca_certificate: bytes) -> Database:
     """The database of the CA with this certificate (PEM). A new CA has an empty one."""
-    return world.ledger(Databases).by_authority.setdefault(digest(ca_certificate), Database())
+    return world.ledger(CaDatabases).by_authority.setdefault(digest(ca_certificate), Database())
 
 
 def expand_variables(context: PodContext, text: str) -> str:

@@ -22,7 +22,13 @@ from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, KEPT_APPROVAL_LINE, read_sequence_lines
 from bevel_tui.platforms.fabric.simulated.blocks import PEER_PORT, RunningNode, running_nodes
 from bevel_tui.platforms.fabric.simulated.channels import peer_certificate
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Ledgers, Package, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import (
+    InstalledPackage,
+    Ledgers,
+    SimulatedChannel,
+    SimulatedDefinition,
+    digest,
+)
 from bevel_tui.platforms.fabric.simulated.written_blocks import identify_node, write_call, write_definition
 from bevel_tui.sandbox.workloads.connections import is_hung
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -75,7 +81,9 @@ async def install(context: PodContext) -> None:
         return
     if context.env.get("PEER_NAME") == "peer0":
         context.log("Packaging chaincode for the first peer")
-        package = Package(f"{label}:{hashlib.sha256(f'{context.namespace} {source} {label}'.encode()).hexdigest()}")
+        package = InstalledPackage(
+            f"{label}:{hashlib.sha256(f'{context.namespace} {source} {label}'.encode()).hexdigest()}"
+        )
     else:
         first = await _connect_peer(context, context.env.get("PEER0_ADDRESS", ""), _read_certificate(context))
         fetched = context.world.ledger(Ledgers).installed.get(first, {}).get(label)
@@ -129,7 +137,7 @@ async def install_external(context: PodContext) -> None:
             f"generate a Dockerfile: Unknown chaincodeType: {str(metadata.get('type')).upper()}\n"
             "Error while installing chaincode, exiting.."
         )
-    package = Package(f"{label}:{hashlib.sha256(content).hexdigest()}", str(connection.get("address")))
+    package = InstalledPackage(f"{label}:{hashlib.sha256(content).hexdigest()}", str(connection.get("address")))
     installed[label] = package
     context.log(f"Chaincode code package identifier: {package.id}\nChaincode installed for Fabric v.2.X")
 
@@ -153,7 +161,7 @@ def _unpack_package(context: PodContext, content: bytes) -> tuple[dict[str, Any]
 # ---------------------------------------------------------------- definitions
 
 
-def _find_channel(context: PodContext, *peers: str) -> Channel:
+def _find_channel(context: PodContext, *peers: str) -> SimulatedChannel:
     """The channel that these peers have. They refuse administrators with a certificate of another CA."""
     name = context.env.get("CHANNEL_NAME", "")
     channel = context.world.ledger(Ledgers).channels.get(name)
@@ -167,7 +175,7 @@ def _find_channel(context: PodContext, *peers: str) -> Channel:
     return channel
 
 
-def _read_definition(context: PodContext, channel: Channel) -> Definition:
+def _read_definition(context: PodContext, channel: SimulatedChannel) -> SimulatedDefinition:
     policy = context.env.get("ENDORSEMENT_POLICIES", "")
     if policy and not re.fullmatch(r'"[^"]*"', policy):
         # the script evaluates its command, so a policy needs its own quotes
@@ -183,7 +191,7 @@ def _read_definition(context: PodContext, channel: Channel) -> Definition:
         current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
         sequence = 1 if current is None else current.sequence + (current.version != version)
     collections = context.files.get(COLLECTIONS_FILE, b"").decode().strip()
-    return Definition(version, sequence, context.env.get("INIT_REQUIRED") == "true", policy, collections)
+    return SimulatedDefinition(version, sequence, context.env.get("INIT_REQUIRED") == "true", policy, collections)
 
 
 async def approve(context: PodContext) -> None:
@@ -323,7 +331,7 @@ async def invoke(context: PodContext) -> None:
     context.log("Chaincode invoke successful. result: status:200 ")
 
 
-def is_endorsed(channel: Channel, definition: Definition, members: Sequence[str]) -> bool:
+def is_endorsed(channel: SimulatedChannel, definition: SimulatedDefinition, members: Sequence[str]) -> bool:
     """Whether peers of these organizations (MSPs) satisfy a chaincode's policy. The channel's own policy is a majority."""
     if definition.policy:
         return parse_policy(definition.policy).is_satisfied_by(members)
@@ -345,13 +353,13 @@ def _read_arguments(context: PodContext) -> list[str]:
     return [str(argument) for argument in arguments]
 
 
-def call_chaincode(context: PodContext, name: str, definition: Definition, peer: str, failed: str) -> None:
+def call_chaincode(context: PodContext, name: str, definition: SimulatedDefinition, peer: str, failed: str) -> None:
     """Call the chaincode on a peer. Raises ContainerFailed with `failed` and the peer's message."""
     if problem := find_launch_problem(context.world, name, definition, peer):
         raise context.fail(f'{failed}"error in simulation: {problem}"')
 
 
-def find_launch_problem(world: World, name: str, definition: Definition, peer: str) -> str:
+def find_launch_problem(world: World, name: str, definition: SimulatedDefinition, peer: str) -> str:
     """The message of a peer that cannot run a chaincode. Empty if it can."""
     package = world.ledger(Ledgers).installed.get(peer, {}).get(f"{name}_{definition.version}")
     if package is None:
@@ -360,7 +368,7 @@ def find_launch_problem(world: World, name: str, definition: Definition, peer: s
     return problem and f"failed to execute transaction: could not launch chaincode {package.id}: {problem}"
 
 
-def _find_server_problem(world: World, package: Package) -> str:
+def _find_server_problem(world: World, package: InstalledPackage) -> str:
     """Empty if the peers reach the chaincode's server, and if it serves the installed package."""
     host, _, port = str(package.address).partition(":")
     if not host.endswith(".svc.cluster.local"):

@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
 from bevel_tui.platforms.fabric.simulated.channels import channel_of
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import SimulatedChannel, digest
 from bevel_tui.platforms.fabric.simulated.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
@@ -110,7 +110,7 @@ def _read_update(context: PodContext, handed: bytes) -> dict[str, Any]:
     return document
 
 
-def _submit_update(context: PodContext, channel: Channel, document: dict[str, Any]) -> None:
+def _submit_update(context: PodContext, channel: SimulatedChannel, document: dict[str, Any]) -> None:
     """Accept an update like an orderer: it must be based on the present configuration and signed by more than half of
     the concerned organizations."""
     name, member, orderer = document["channel"], document["member"], document["orderer"]
@@ -158,7 +158,7 @@ def _submit_update(context: PodContext, channel: Channel, document: dict[str, An
     context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
 
 
-def _update_consenters(channel: Channel, document: dict[str, Any]) -> None:
+def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> None:
     if document["joins"]:
         channel.consenters[document["orderer"]] = document["certificate"]
         return

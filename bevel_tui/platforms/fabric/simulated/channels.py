@@ -14,7 +14,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.simulated.jobs import vault_token
 from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.platforms.fabric.simulated.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 
@@ -35,7 +35,7 @@ async def orderer_trust(context: PodContext, name: str) -> bytes:
     return await context.tls(host, int(port or 7050), trust, purpose=failed)
 
 
-async def channel_of(context: PodContext, authority: bytes) -> Channel:
+async def channel_of(context: PodContext, authority: bytes) -> SimulatedChannel:
     """The channel that the peer command reads from its orderer. `authority` is the CA certificate (PEM) of the
     administrator."""
     name = context.env.get("CHANNEL_NAME", "")
@@ -181,7 +181,7 @@ async def create(context: PodContext) -> None:
         "channel": name,
         "application": transaction["application"],
     }
-    context.world.ledger(Ledgers).channels[name] = Channel(
+    context.world.ledger(Ledgers).channels[name] = SimulatedChannel(
         block, orderers={c["certificate"] for c in system["consenters"]}
     )
     context.log(f"Received block: 0 of channel {name}")

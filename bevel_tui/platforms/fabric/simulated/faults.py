@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.fabric.simulated.blocks import COUCHDB_PORT
-from bevel_tui.sandbox.workloads.active_faults import Trouble
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.fault import Fault, says
 
 FAULTS: tuple[Fault, ...] = (
-    Fault("hung-couchdb", "POD-HUNG", "the CouchDB of a Fabric peer hangs", Trouble("answer", ports=(COUCHDB_PORT,))),
+    Fault(
+        "hung-couchdb", "POD-HUNG", "the CouchDB of a Fabric peer hangs", FaultEffect("answer", ports=(COUCHDB_PORT,))
+    ),
     says("ca-missing", "FAB-CA", "a Fabric Job finds no CA certificate", "CA certs not found in Kubernetes secret"),
     says(
         "certificates-late",

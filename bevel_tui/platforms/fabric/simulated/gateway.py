@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.contracts import messages
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.chaincode import find_launch_problem, is_endorsed
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Definition, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
 from bevel_tui.platforms.fabric.simulated.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
@@ -27,7 +27,7 @@ from bevel_tui.sandbox.workloads.connections import can_connect
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the peers' own chaincodes, which a majority endorses
-_SYSTEM = dict.fromkeys(("_lifecycle", "qscc"), Definition("syscc", 1, False, ""))
+_SYSTEM = dict.fromkeys(("_lifecycle", "qscc"), SimulatedDefinition("syscc", 1, False, ""))
 _POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name == "ENDORSEMENT_POLICY_FAILURE")
 
 
@@ -35,15 +35,15 @@ _POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name =
 class _Call:
     """A call whose sender is verified. `creator` is a SerializedIdentity."""
 
-    channel: Channel
+    channel: SimulatedChannel
     transaction: str
     creator: bytes
     chaincode: str
-    definition: Definition
+    definition: SimulatedDefinition
     arguments: list[bytes]
 
 
-def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> Channel:
+def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
     """The channel of a request. `signed` has the content in field 1 and the creator's signature in field 2. Raises GrpcError."""
     channel = world.ledger(Ledgers).channels.get(name)
     if channel is None or digest(component.certificate or b"") not in channel.peers:

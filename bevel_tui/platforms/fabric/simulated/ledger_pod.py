@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from bevel_tui.platforms.fabric.ledger.ledger_script import PEER_FAILURES, SEARCHED
 from bevel_tui.platforms.fabric.simulated import blocks
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.platforms.fabric.simulated.metrics import metrics_page
 from bevel_tui.platforms.fabric.simulated.written_blocks import print_block
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
@@ -36,7 +36,7 @@ async def play(context: PodContext) -> None:
 class _Answer(NamedTuple):
     """A channel, and its height at a peer (`node`)."""
 
-    channel: Channel
+    channel: SimulatedChannel
     height: int
     node: str
 
@@ -112,7 +112,7 @@ async def _tell_height(context: PodContext, name: str, answer: _Answer) -> None:
     await context.tell(json.dumps({"channel": name, "node": answer.node, "height": answer.height}))
 
 
-def _read_transaction(name: str, channel: Channel, number: int) -> dict[str, Any]:
+def _read_transaction(name: str, channel: SimulatedChannel, number: int) -> dict[str, Any]:
     transaction: dict[str, Any] = json.loads(print_block(name, channel, number))["transactions"][0]
     return transaction
 

@@ -14,7 +14,7 @@ from bevel_tui.sandbox.clock import timestamp
 
 
 @dataclass(frozen=True, slots=True)
-class Definition:
+class SimulatedDefinition:
     """A chaincode definition that organizations must approve."""
 
     version: str
@@ -39,7 +39,7 @@ class WrittenBlock:
 
 
 @dataclass(slots=True)
-class Channel:
+class SimulatedChannel:
     """A channel: its genesis block, and the public keys (SHA-256) of joined components.
 
     `members` (MSPs, each with the hash of its administrator's certificate), `consenters` (address -> certificate) and
@@ -65,8 +65,8 @@ class Channel:
     peers: set[str] = field(default_factory=set)
     anchors: set[str] = field(default_factory=set)
     #: approvals by organizations (MSPs), by chaincode and sequence
-    approvals: dict[tuple[str, int], dict[str, Definition]] = field(default_factory=dict)
-    committed: dict[str, Definition] = field(default_factory=dict)
+    approvals: dict[tuple[str, int], dict[str, SimulatedDefinition]] = field(default_factory=dict)
+    committed: dict[str, SimulatedDefinition] = field(default_factory=dict)
     #: initialized chaincodes, with the sequence of their definition
     initialized: dict[str, int] = field(default_factory=dict)
     #: all blocks after the first one
@@ -119,7 +119,7 @@ def digest(pem: bytes) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Package:
+class InstalledPackage:
     """An installed package. `address` is its server's; None if the peer builds the chaincode."""
 
     id: str
@@ -130,7 +130,7 @@ class Package:
 class Ledgers:
     """`channels` by name. `installed`: chaincode packages by the certificate (SHA-256) of their peer, then by label."""
 
-    channels: dict[str, Channel] = field(default_factory=dict)
-    installed: dict[str, dict[str, Package]] = field(default_factory=dict)
+    channels: dict[str, SimulatedChannel] = field(default_factory=dict)
+    installed: dict[str, dict[str, InstalledPackage]] = field(default_factory=dict)
     #: the claim (UID) of each node's volume, by the node's certificate
     volumes: dict[str, str] = field(default_factory=dict)

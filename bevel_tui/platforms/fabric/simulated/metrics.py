@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 
 from bevel_tui.platforms.fabric.simulated import blocks
 from bevel_tui.platforms.fabric.simulated.blocks import ORDERER_PORT, PEER_PORT, RunningNode
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.platforms.fabric.simulated.orderers import note_progress
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.workloads.connections import are_separated
@@ -37,7 +37,7 @@ def _read_settings(node: RunningNode) -> dict[str, str]:
     }
 
 
-def _count_known_peers(world: World, channel: Channel, peer: RunningNode) -> int:
+def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNode) -> int:
     """The other running peers of a channel that a peer knows.
 
     A peer without a gossip endpoint announces its pod's address to its organization, and its certificate lacks that address.
@@ -60,12 +60,12 @@ def running_orderers(world: World) -> set[str]:
     return set(blocks.running_nodes(world, ORDERER_PORT))
 
 
-def active_consenters(channel: Channel, running: set[str]) -> list[str]:
+def active_consenters(channel: SimulatedChannel, running: set[str]) -> list[str]:
     """The certificates' digests of a channel's running consenters."""
     return [consenter for _, consenter in sorted(channel.consenters.items()) if consenter in channel.orderers & running]
 
 
-def leader_of(channel: Channel, consenters: list[str]) -> str | None:
+def leader_of(channel: SimulatedChannel, consenters: list[str]) -> str | None:
     """The Raft leader of a channel, one of its `active_consenters` consenters. None if too few of them run."""
     return consenters[0] if 2 * len(consenters) > len(channel.consenters) else None
 
@@ -76,7 +76,7 @@ def _known_by(world: World, site: Site, pod: Object, port: int) -> str | None:
 
 
 def _channel_metrics(
-    world: World, name: str, channel: Channel, site: Site, pod: Object, running: Mapping[str, RunningNode]
+    world: World, name: str, channel: SimulatedChannel, site: Site, pod: Object, running: Mapping[str, RunningNode]
 ) -> Iterator[str]:
     peer, orderer = (_known_by(world, site, pod, port) for port in (PEER_PORT, ORDERER_PORT))
     if peer in channel.peers:

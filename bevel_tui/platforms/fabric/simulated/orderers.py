@@ -14,7 +14,7 @@ from typing import Any
 
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
 from bevel_tui.platforms.fabric.simulated import blocks
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.platforms.fabric.simulated.volumes import certificate_of, forget_node, is_empty
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.sandbox.workloads.shared_state import World
@@ -80,9 +80,9 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, Any], o
     note_progress(context.world, channel)
 
 
-def _create_channel(block: dict[str, Any], former: Channel | None) -> Channel:
+def _create_channel(block: dict[str, Any], former: SimulatedChannel | None) -> SimulatedChannel:
     """A channel with a new first block. Nodes that have a channel with this name keep that one."""
-    channel = Channel(block)
+    channel = SimulatedChannel(block)
     if former is not None:
         nodes = former.peers | former.orderers
         channel.outsiders = {**former.outsiders, **{node: former.heights.get(node, former.height) for node in nodes}}
@@ -121,14 +121,14 @@ async def start_orderer(context: PodContext) -> None:
         channel.returned.discard(orderer)
 
 
-def leadership_of(world: World, channel: Channel) -> tuple[str, float] | None:
+def leadership_of(world: World, channel: SimulatedChannel) -> tuple[str, float] | None:
     """The present leader and the time of its start. After a restart it no longer remembers the blocks of the others."""
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     leader = blocks.find_leader(world, channel, orderers)
     return None if leader is None else (leader, world.ready_since.get(orderers[leader].pod["metadata"]["uid"], 0.0))
 
 
-def note_progress(world: World, channel: Channel) -> None:
+def note_progress(world: World, channel: SimulatedChannel) -> None:
     """Let the leader learn the blocks of the running orderers."""
     leadership = leadership_of(world, channel)
     if leadership is not None:
@@ -136,7 +136,7 @@ def note_progress(world: World, channel: Channel) -> None:
             channel.progress[orderer] = leadership
 
 
-def _panic_lines(channel: Channel) -> tuple[str, str]:
+def _panic_lines(channel: SimulatedChannel) -> tuple[str, str]:
     """The last lines of an orderer that is behind its own past (go.etcd.io/etcd/raft: log.go, commitTo)."""
     message = (
         f"tocommit({channel.height}) is out of range [lastIndex(1)]. Was the raft log corrupted, truncated, or lost?"
@@ -144,7 +144,7 @@ def _panic_lines(channel: Channel) -> tuple[str, str]:
     return f"PANI 03c {message} channel={channel.block.get('channel')}", f"panic: {message}"
 
 
-def _end_orderer(world: World, orderer: str, channel: Channel) -> None:
+def _end_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
     node = blocks.running_nodes(world, blocks.ORDERER_PORT).get(orderer)
     if node is None:
         return

@@ -16,7 +16,7 @@ from bevel_tui.platforms.fabric.exposure.password_names import MOUNT_PATH, ident
 from bevel_tui.platforms.fabric.renewal.renewal_channels import CHANGES
 from bevel_tui.platforms.fabric.renewal.renewal_job import PATIENCE
 from bevel_tui.platforms.fabric.simulated.ca_database import CA_SECRET, find_database
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.platforms.fabric.simulated.metrics import active_consenters, leader_of, running_orderers
 from bevel_tui.platforms.fabric.simulated.written_blocks import write_configuration
 from bevel_tui.records.restricted_job import MARK
@@ -112,7 +112,7 @@ async def change_channels(context: PodContext) -> None:
     context.log(f"{MARK} end")
 
 
-async def _change_channel(context: PodContext, channel: Channel | None, signer: bytes) -> str:
+async def _change_channel(context: PodContext, channel: SimulatedChannel | None, signer: bytes) -> str:
     trust = context.files.get("/orderer/ca.crt", b"")
     host, _, port = context.env["ORDERERS"].split(" ")[0].partition(":")
     orderer_digest = digest(await context.tls(host, int(port), trust, purpose="Error: failed to create deliver client"))

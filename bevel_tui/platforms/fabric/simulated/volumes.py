@@ -6,7 +6,7 @@ A node that starts with an empty volume has no channels, chaincodes and private 
 from __future__ import annotations
 
 from bevel_tui.platforms.fabric.simulated import blocks
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, Ledgers, digest
+from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names
 from bevel_tui.sandbox.workloads.service_backends import of_pod
@@ -29,7 +29,7 @@ def certificate_of(context: PodContext, port: int) -> str | None:
     return digest(component.certificate) if component is not None and component.certificate else None
 
 
-def forget_node(channel: Channel, node: str) -> None:
+def forget_node(channel: SimulatedChannel, node: str) -> None:
     """Remove all data of a node."""
     channel.peers.discard(node)
     channel.orderers.discard(node)

@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.simulated import blocks
-from bevel_tui.platforms.fabric.simulated.ledgers import Channel, WrittenBlock
+from bevel_tui.platforms.fabric.simulated.ledgers import SimulatedChannel, WrittenBlock
 from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -23,7 +23,7 @@ _CALL, _CONFIG = 3, 1
 
 def write_call(
     context: PodContext,
-    channel: Channel,
+    channel: SimulatedChannel,
     chaincode: str,
     arguments: Sequence[str | bytes],
     *,
@@ -64,7 +64,7 @@ def describe_call(
 
 def write_definition(
     context: PodContext,
-    channel: Channel,
+    channel: SimulatedChannel,
     function: str,
     name: str,
     version: str,
@@ -79,7 +79,7 @@ def write_definition(
 
 
 def write_configuration(
-    context: PodContext, channel: Channel, changed: Sequence[str], signers: Sequence[str], signer: bytes = b""
+    context: PodContext, channel: SimulatedChannel, changed: Sequence[str], signers: Sequence[str], signer: bytes = b""
 ) -> None:
     """Add a block with an update of the channel's configuration. `signers` are organizations (MSPs). `signer` is the
     certificate of the pod's organization, if the pod does not mount it."""
@@ -89,7 +89,7 @@ def write_configuration(
     )
 
 
-def add_block(world: World, channel: Channel, transaction: Mapping[str, Any], code: int = 0) -> str:
+def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str, Any], code: int = 0) -> str:
     """Add a block with one transaction and its validation code. Return the transaction's id, which is made if it has none."""
     number = len(channel.blocks) + 1
     written_at = moment()
@@ -113,7 +113,7 @@ def add_block(world: World, channel: Channel, transaction: Mapping[str, Any], co
     return transaction_id
 
 
-def print_block(name: str, channel: Channel, number: int, node: str = "") -> str:
+def print_block(name: str, channel: SimulatedChannel, number: int, node: str = "") -> str:
     """The line for a block from `node`, as jq prints it."""
     if number:
         block = channel.blocks[number - 1]
@@ -143,14 +143,14 @@ def print_block(name: str, channel: Channel, number: int, node: str = "") -> str
     return json.dumps(line, separators=(",", ":"))
 
 
-def _hash_last_block(channel: Channel) -> bytes:
+def _hash_last_block(channel: SimulatedChannel) -> bytes:
     if not channel.blocks:
         return bytes.fromhex(hash_header(0, b"", _hash_first_data(channel)))
     last = channel.blocks[-1]
     return bytes.fromhex(hash_header(len(channel.blocks), last.previous, last.data))
 
 
-def _hash_first_data(channel: Channel) -> bytes:
+def _hash_first_data(channel: SimulatedChannel) -> bytes:
     return hashlib.sha256(json.dumps(channel.block, sort_keys=True).encode()).digest()
 
 

@@ -39,7 +39,7 @@ from bevel_tui.platforms.fabric.names import (
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
-from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep, SecretStep, Step
 
@@ -104,7 +104,7 @@ def releases_of(network: Network, organization: Organization) -> Mapping[str, Ma
 
 
 @dataclass(frozen=True, slots=True)
-class Chaincodes(View):
+class Chaincodes(FabricView):
     """Plans the chaincodes' steps after those of the channels."""
 
     #: the first step of each release; other organizations have the same release in their namespaces

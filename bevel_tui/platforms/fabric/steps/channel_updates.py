@@ -30,7 +30,7 @@ from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
-from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
@@ -46,7 +46,7 @@ class BatchUpdate(Update):
 
 
 @dataclass(frozen=True, slots=True)
-class Signatures(View):
+class Signatures(FabricView):
     """Plans the Jobs that make, sign and submit an update."""
 
     def organization(self, name: str) -> Organization | None:

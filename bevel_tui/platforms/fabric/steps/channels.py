@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Channel
-from bevel_tui.platforms.fabric.steps.release_builder import View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
@@ -22,7 +22,7 @@ SYSCHANNEL = "syschannel-genesis"
 
 
 @dataclass(frozen=True, slots=True)
-class Channels(View):
+class ChannelPlanner(FabricView):
     """Plans the channels' steps after those of all organizations."""
 
     def msp_handoffs(self, genesis: str) -> tuple[HandoffStep, ...]:

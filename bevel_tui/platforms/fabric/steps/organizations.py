@@ -16,7 +16,7 @@ from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, res
 from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
 from bevel_tui.platforms.fabric.patches import table
-from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, View, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject, subject_of
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, SecretValue, Step
@@ -45,7 +45,7 @@ def shares_storage_class(network: Network, organization: Organization, peer: str
 
 
 @dataclass(frozen=True, slots=True)
-class Organizations(View):
+class Organizations(FabricView):
     """Plans one organization at a time."""
 
     def steps(self, organization: Organization) -> list[Step]:

@@ -15,7 +15,7 @@ from bevel_tui.platforms.fabric import monitoring, placeholders
 from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.channel_updates import plan_batch_updates
-from bevel_tui.platforms.fabric.steps.channels import Channels
+from bevel_tui.platforms.fabric.steps.channels import ChannelPlanner
 from bevel_tui.platforms.fabric.steps.organizations import Organizations
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
@@ -36,7 +36,7 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
     connections by host name."""
     organizations = Organizations(network)
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
-    channel_steps = Channels(network).steps()
+    channel_steps = ChannelPlanner(network).steps()
     return (
         *planned,
         *channel_steps,

@@ -58,7 +58,7 @@ def _pass_msp_id(step: ReleaseStep, organization: Organization) -> ReleaseStep:
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class FabricView:
     """Computed from the Network alone."""
 
     network: Network

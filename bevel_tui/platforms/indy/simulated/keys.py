@@ -22,7 +22,7 @@ _BLS_BYTES = 128
 
 
 @dataclass(frozen=True, slots=True)
-class Identity:
+class IndyIdentity:
     """An identity, as `generate_identity` prints it. All values except the BLS keys follow from `seed`."""
 
     name: str
@@ -32,7 +32,7 @@ class Identity:
     secrets: dict[str, dict[str, str]]
 
 
-def new_identity(name: str) -> Identity:
+def new_identity(name: str) -> IndyIdentity:
     """Create an identity with the JSON of all its Secrets, by Secret name.
 
     [images/indy-key-mgmt/src/identity_crypto_generator.py]
@@ -60,7 +60,9 @@ def new_identity(name: str) -> Identity:
             f"{side}-public-public-keys": {"public_key": encode(public), f"{file}.key": _format_key_file(public)},
             f"{side}-public-verif-keys": {"verification-key": verkey, f"{file}.key": _format_key_file(verify)},
         }
-    return Identity(name, seed, did, verkey, {f"{name}-{suffix}": value for suffix, value in values_by_suffix.items()})
+    return IndyIdentity(
+        name, seed, did, verkey, {f"{name}-{suffix}": value for suffix, value in values_by_suffix.items()}
+    )
 
 
 def _clamp_key(secret: bytes) -> bytes:

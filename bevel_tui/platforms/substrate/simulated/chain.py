@@ -29,7 +29,7 @@ PERIOD = 6.0
 _P2P_PORT = 30333
 
 
-class Node(NamedTuple):
+class SubstrateNode(NamedTuple):
     """A node whose pod is ready. `chain` is its genesis file, and `authority` the address of its Aura key."""
 
     site: Site
@@ -61,7 +61,7 @@ class Chains:
     blocks: dict[str, Blocks] = field(default_factory=dict)
     volumes: NodeVolumes = field(default_factory=NodeVolumes)
 
-    def identify(self, node: Node) -> str:
+    def identify(self, node: SubstrateNode) -> str:
         """The identity of a node's data."""
         blocks = self.blocks.setdefault(node.chain, Blocks(PERIOD))
         return self.volumes.identify(blocks, node.site, dict(node.pod), node.authority or node.uid)
@@ -100,7 +100,7 @@ def state(world: World, site: Site, pod: Object) -> State:
     return State(len(links[own_node.uid]), finalized, age, genesis)
 
 
-class Follower:
+class ChainFollower:
     """Updates the chains when pods change. A chain grows while enough of its nodes run, and halts otherwise."""
 
     def __init__(self, world: World) -> None:
@@ -120,12 +120,12 @@ def _is_node(pod: Object) -> bool:
     return get_labels(pod).get("app.kubernetes.io/name") == "substrate-node"
 
 
-def _list_nodes(world: World) -> Iterator[Node]:
+def _list_nodes(world: World) -> Iterator[SubstrateNode]:
     for site in world.sites.values():
         for pod in site.view.all("Pod"):
             if _is_node(pod) and is_ready(pod):
                 chain = _read_data(site, "ConfigMap", pod, GENESIS).get("genesis", "")
-                yield Node(site, pod, chain, _read_authority(site, pod))
+                yield SubstrateNode(site, pod, chain, _read_authority(site, pod))
 
 
 def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, str]:
@@ -141,17 +141,17 @@ def _read_authority(site: Site, pod: Object) -> str:
     return ""
 
 
-def _is_linked(world: World, node: Node, other: Node) -> bool:
+def _is_linked(world: World, node: SubstrateNode, other: SubstrateNode) -> bool:
     """Whether one of two nodes can connect to the other. Nodes learn all addresses from the boot node."""
 
-    def dials(caller: Node, called: Node) -> bool:
+    def dials(caller: SubstrateNode, called: SubstrateNode) -> bool:
         component = reached(world, caller.site, caller.pod["metadata"]["namespace"], *called.address)
         return component is not None and component.pod["metadata"].get("uid") == called.uid
 
     return dials(node, other) or dials(other, node)
 
 
-def _finalize_blocks(world: World, chain: str, nodes: list[Node], links: Mapping[str, set[str]]) -> Blocks:
+def _finalize_blocks(world: World, chain: str, nodes: list[SubstrateNode], links: Mapping[str, set[str]]) -> Blocks:
     """Update the finalized blocks of a chain, and return them."""
     chains = world.ledger(Chains)
     volumes = {node.uid: chains.identify(node) for node in nodes}

@@ -6,7 +6,7 @@ import json
 import time
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.substrate.simulated.chain import Follower, state
+from bevel_tui.platforms.substrate.simulated.chain import ChainFollower, state
 from bevel_tui.sandbox.workloads.shared_state import PlatformServices
 
 if TYPE_CHECKING:
@@ -23,4 +23,4 @@ def _answer_health(world: World, component: Component) -> str:
     return f"{answer};number={hex(node_state.finalized)};made={block_time and '0x' + block_time};first={node_state.genesis};now={int(current_time)}"
 
 
-SERVICES = PlatformServices(pods={"health": _answer_health}, follow=Follower)
+SERVICES = PlatformServices(pods={"health": _answer_health}, follow=ChainFollower)

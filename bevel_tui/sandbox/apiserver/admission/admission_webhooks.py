@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, get_labels
-from bevel_tui.sandbox.apiserver.errors import Refusal
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.selectors import label_map
 from bevel_tui.sandbox.apiserver.store import Store
@@ -31,7 +31,7 @@ def call_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) 
             path = f"{service.get('path') or '/'}?timeout={hook.get('timeoutSeconds') or 10}s"
             call_error = f'failed to call webhook: Post "https://{host}{path}": {absence_reason}'
             message = f'failed calling webhook "{hook["name"]}": {call_error}'
-            raise Refusal(
+            raise ApiRefusal(
                 500, f"Internal error occurred: {message}", reason="InternalError",
                 details={"causes": [{"message": message}]},
             )  # fmt: skip

@@ -18,7 +18,7 @@ from bevel_tui.sandbox.apiserver.admission.pod_defaults import (
     quality_of_service,
     set_missing,
 )
-from bevel_tui.sandbox.apiserver.errors import Cause, Refusal, invalid
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, invalid
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.schema import Type
 
@@ -365,7 +365,7 @@ def _node_ports(kind: Kind, service: MutableObject, old_spec: Object, other_serv
             taken_ports.add(port["nodePort"])
 
 
-def _out_of_range(kind: Kind, obj: MutableObject, n: int, port: int) -> Refusal:
+def _out_of_range(kind: Kind, obj: MutableObject, n: int, port: int) -> ApiRefusal:
     """The refusal of a node port outside 30000-32767."""
     text = "provided port is not in the valid range. The range of valid ports is 30000-32767"
     return invalid(kind.kind, kind.group, obj["metadata"]["name"], [wrong(f"spec.ports[{n}].nodePort", port, text)])

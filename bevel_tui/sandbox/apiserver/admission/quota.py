@@ -12,7 +12,7 @@ from bevel_tui.records.objects import MutableObject, get_spec, get_status
 from bevel_tui.records.quantities import FACTORS, quantity
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
-from bevel_tui.sandbox.apiserver.store import Event, Store
+from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 
 #: resources that quotas name without the prefix ``count/``
 _PLAIN = {
@@ -135,7 +135,7 @@ class QuotaController:
         self._due: set[str] = set()
         store.listeners.append(self._handle_change)
 
-    def _handle_change(self, resource: str, event: Event) -> None:
+    def _handle_change(self, resource: str, event: StoreEvent) -> None:
         namespace = event.obj["metadata"].get("namespace")
         if namespace and namespace not in self._due and any(self._store.collection("resourcequotas").all(namespace)):
             self._due.add(namespace)
