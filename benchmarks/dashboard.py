@@ -26,11 +26,11 @@ sys.path.insert(0, str(Path(__file__).parent))
 from diagnosis import NOW, asked, peak, pod
 
 from bevel_tui.network.model import Network
+from bevel_tui.operations.watch.watched_kinds import reduce_object
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.watch.watched_kinds import reduce_object
 
 
 class Synthetic:

@@ -3,7 +3,7 @@
     python benchmarks/diagnosis.py [--clusters 20] [--pods 5000] [--events 20000]
 
 Objects are made as an API server gives them (with scripts in the arguments, as Bevel's charts have them), go through the
-reduction of `bevel_tui.watch` and are judged: all of them once, then again after one pod has changed, as often as a
+reduction of `bevel_tui.operations.watch` and are judged: all of them once, then again after one pod has changed, as often as a
 watch would. Memory is the process's peak over what it was before, garbage of the making included.
 
 Finally, a cluster with 1,400 crashing pods is diagnosed. Each pod has a different log.
@@ -21,8 +21,8 @@ from datetime import UTC, datetime
 from typing import Any
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.operations.watch.watched_kinds import reduce_object
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.watch.watched_kinds import reduce_object
 
 NOW = time.time()
 SCRIPT = "#!/bin/sh\n" + "echo waiting for the ledger to come up; sleep 1\n" * 60

@@ -3,7 +3,7 @@
 Without an argument it judges the faults of `tests/diagnosis/reported/` (after public reports) and every healthy state of the
 fixtures. It separates the faults that authors of rules know from those of `reported/unseen.py`, which the program has never
 met: only these show what to expect of a new fault. With ``sandbox`` or ``planes`` it deploys a network, on simulated API servers or on real ones
-(`tests/cluster`), and makes the faults of `tests/diagnosis/broken_networks.py` in it, one after the other. It prints one line
+(`tests/control_plane`), and makes the faults of `tests/diagnosis/broken_networks.py` in it, one after the other. It prints one line
 per fault and the sums:
 
 - exact: the first root names the cause, in its own sentence
@@ -102,9 +102,9 @@ def reports() -> None:
 @asynccontextmanager
 async def planes(folder: Path) -> AsyncIterator[broken_networks.Person]:
     """The network on a real control plane, whose nodes and pods are played."""
-    from tests.cluster import binary
-    from tests.cluster.planes import start, write_kubeconfig
-    from tests.cluster.playing import Player
+    from tests.control_plane import binary
+    from tests.control_plane.planes import start, write_kubeconfig
+    from tests.control_plane.playing import Player
 
     built = binary.find()
     if built is None:

@@ -15,15 +15,15 @@ from collections.abc import Iterator
 from textual.app import ComposeResult
 
 from bevel_tui import api
-from bevel_tui.deploy.run.outcome_exit_code import to_planned_step
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_screen import LOOK_EVERY
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.views.run_drawing import describe_run
+from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.state import RunView
-from bevel_tui.wizard.answers import Draft
 
 CLUSTERS = 8
 

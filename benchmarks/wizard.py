@@ -38,8 +38,8 @@ async def steps() -> None:
     from textual.screen import Screen
     from textual.widgets import DataTable, Static
 
+    from bevel_tui.network.wizard.questions import SECTIONS
     from bevel_tui.ui.wizard.step import screen_of
-    from bevel_tui.wizard.questions import SECTIONS
     from tests.ui.snapshot import running
     from tests.ui.wizard import ready, wizard
 

@@ -24,16 +24,16 @@ QUICK_LIMIT = 1.5
 #: whole paths through the product that are worth their time, as patterns for their ids
 ALWAYS_QUICK = {
     "cli/test_rehearsal.py": "",
-    "contract/test_chart_lock.py": "patch_code",
+    "charts/test_chart_lock.py": "patch_code",
     "plan/test_golden.py": "",
     "ui/test_wizard.py": "from_nothing_to_a_preset",
 }
 
 #: tests that have no `skipif`, but skip themselves without an outside program or file
 OUTSIDE = {
-    "backup/test_vault_backup.py": "",
-    "backup/test_volume_commands.py": "",
-    "contract/test_contract.py": "",
+    "operations/backup/test_vault_backup.py": "",
+    "operations/backup/test_volume_commands.py": "",
+    "charts/test_contract.py": "",
     "gateways/external_dns/test_program.py": "",
     "gateways/test_externaldns.py": "sketch_is_the_charts",
     "package/test_import_circles.py": "",
@@ -44,30 +44,30 @@ OUTSIDE = {
 _OTHER_LEDGERS = r"\[(quorum|indy|corda|substrate)"
 #: long cases that repeat a tested mechanism with another network or size, as patterns for their ids
 REPEATED = {
-    "adopt/test_besu.py": "a_new_organization_introduces",
-    "adopt/test_corda.py": "two_clusters",
-    "adopt/test_quorum.py": "two_clusters_grow",
-    "backup/test_fabric_restored.py": "orderer_returns",
-    "backup/test_lost_cluster_restored.py": _OTHER_LEDGERS,
+    "operations/adopt/test_besu.py": "a_new_organization_introduces",
+    "operations/adopt/test_corda.py": "two_clusters",
+    "operations/adopt/test_quorum.py": "two_clusters_grow",
+    "operations/backup/test_fabric_restored.py": "orderer_returns",
+    "operations/backup/test_lost_cluster_restored.py": _OTHER_LEDGERS,
     "cli/test_growth.py": "quorum_network|new_ledger_or_moved|two_networks_share",
     "cli/test_handoff.py": r"\[(?!fabric)",
-    "cluster/test_adopt.py": "stays_and_grows",
-    "cluster/test_adopt_in_two_clusters.py": "",
-    "cluster/test_contract_drivers.py": "",
-    "cluster/test_cut.py": "",
-    "cluster/test_faults.py": "",
-    "cluster/test_kill.py": "",
-    "cluster/test_presets.py": r"\[(?!fabric-chaincode)",
-    "deploy/test_gateway_names.py": r"domain_auto.*\[besu",
-    "deploy/test_killed.py": r"\[(?!(besu|fabric)-two-clusters)",
-    "deploy/test_upgrades_keep_consensus.py": r"\[(fabric-two-two|quorum|substrate)",
+    "control_plane/test_adopt.py": "stays_and_grows",
+    "control_plane/test_adopt_in_two_clusters.py": "",
+    "control_plane/test_contract_drivers.py": "",
+    "control_plane/test_cut.py": "",
+    "control_plane/test_faults.py": "",
+    "control_plane/test_kill.py": "",
+    "control_plane/test_presets.py": r"\[(?!fabric-chaincode)",
+    "operations/deploy/test_gateway_names.py": r"domain_auto.*\[besu",
+    "operations/deploy/test_killed.py": r"\[(?!(besu|fabric)-two-clusters)",
+    "operations/deploy/test_upgrades_keep_consensus.py": r"\[(fabric-two-two|quorum|substrate)",
     "diagnosis/test_remedies_heal.py": r"rollout_of_everything|\[2024",
     "faults/test_besu_consortium.py": "an_old_network|founded_restored",
     "faults/test_lost_cluster.py": "created_anew_only",
     "faults/test_lost_validators.py": r"\[quorum|silent_ledger|new_ledger_begins|one_replaced",
-    "renewal/test_ca_renewal.py": "a_continued_renewal",
-    "renewal/test_next_year.py": r"\[corda.* with Vault",
-    "renewal/test_tls_renewal.py": "corda_nodes",
+    "operations/renewal/test_ca_renewal.py": "a_continued_renewal",
+    "operations/renewal/test_next_year.py": r"\[corda.* with Vault",
+    "operations/renewal/test_tls_renewal.py": "corda_nodes",
     "sandbox/test_players_corda.py": "",
     "sandbox/test_whole.py": r"\[.*-(one-cluster|test-network)",
     "security/test_canaries.py": _OTHER_LEDGERS,
@@ -84,7 +84,7 @@ def _name_file(path: Path) -> str:
 
 
 def _is_cheap(name: str) -> bool:
-    return read_table().get(name, Seconds()).processor < QUICK_LIMIT and not name.startswith("cluster/")
+    return read_table().get(name, Seconds()).processor < QUICK_LIMIT and not name.startswith("control_plane/")
 
 
 def _matches(patterns: dict[str, str], item: pytest.Item) -> bool:

@@ -22,7 +22,7 @@ from typing import Any, TypeVar, cast
 
 import zmq.asyncio
 
-from bevel_tui.helm import sdk_process
+from bevel_tui.clusters.helm import sdk_process
 
 #: seconds of the clock for the first step after something happened: smaller than anything that is waited for, so that an
 #: answer on its way comes in time. The longer nothing happens, the longer the steps.

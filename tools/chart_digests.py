@@ -1,4 +1,4 @@
-"""Write bevel_tui/helm/bevel_release.json: the digests of the Bevel charts that bevel-tui installs.
+"""Write bevel_tui/clusters/helm/bevel_release.json: the digests of the Bevel charts that bevel-tui installs.
 
     .venv/bin/python tools/chart_digests.py CLONE
 
@@ -14,9 +14,9 @@ from pathlib import Path
 
 import yaml
 
+from bevel_tui.clusters.helm.bevel_release import PINS_FILE
+from bevel_tui.clusters.helm.chart_archive import ArchiveSource, unpack
 from bevel_tui.gateways.chart_versions import CHARTS
-from bevel_tui.helm.bevel_release import PINS_FILE
-from bevel_tui.helm.chart_archive import ArchiveSource, unpack
 from bevel_tui.plan.chart_manifests import behaviours
 from bevel_tui.records.chart_files import digest
 

@@ -156,8 +156,8 @@ def main() -> None:
         'exceptions in "imports point downwards only"': count_layer_exceptions(),
         "functions with one-word names": f"{100 * len(one_word) / len(functions):.0f} %",
         "assignments to vague names": f"{100 * len(vague) / len(variables):.1f} %",
-        "fields of RunContext": count_fields("deploy/run/run_context.py", "RunContext"),
-        "fields of Run": count_fields("deploy/run/run_lifecycle.py", "Run"),
+        "fields of RunContext": count_fields("operations/deploy/run/run_context.py", "RunContext"),
+        "fields of Run": count_fields("operations/deploy/run/run_lifecycle.py", "Run"),
         "modules": len(trees),
         "lines": sum(path.read_text(encoding="utf-8").count("\n") for path in trees),
     }

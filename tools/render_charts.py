@@ -1,4 +1,4 @@
-"""Render each distinct chart of Bevel with its patches, check the result, and write tests/contract/charts.lock.
+"""Render each distinct chart of Bevel with its patches, check the result, and write tests/charts/charts.lock.
 
     .venv/bin/python tools/render_charts.py                  after a change of a patch, its scripts or the pod policy
     .venv/bin/python tools/render_charts.py --since main     also print how the presets' manifests differ from a commit
@@ -26,14 +26,14 @@ sys.path.insert(0, str(ROOT))
 
 import yaml  # noqa: E402
 
-from bevel_tui.helm.chart_sources import ChartLocator  # noqa: E402
-from bevel_tui.helm.release_charts import ReleaseCharts  # noqa: E402
+from bevel_tui.clusters.helm.chart_sources import ChartLocator  # noqa: E402
+from bevel_tui.clusters.helm.release_charts import ReleaseCharts  # noqa: E402
 from bevel_tui.network.model import ChartSource  # noqa: E402
 from bevel_tui.plan.chart_manifests import manifests  # noqa: E402
 from bevel_tui.records.chart_files import digest  # noqa: E402
 from bevel_tui.records.errors import BevelError  # noqa: E402
 from bevel_tui.records.steps import ReleaseStep  # noqa: E402
-from tests.contract import rendering, test_passwords_and_tokens  # noqa: E402
+from tests.charts import rendering, test_passwords_and_tokens  # noqa: E402
 from tests.tools import binaries  # noqa: E402
 
 NO_CHARTS = 3
@@ -62,7 +62,7 @@ def render_releases(steps: Sequence[ReleaseStep]) -> list[tuple[str, rendering.O
 
 def check_charts(*, may_write: bool, demands_revisions: bool) -> list[str]:
     """Return the faults. The lock is written only if there are none."""
-    from tests.contract import chart_checks, chart_lock, chart_variants
+    from tests.charts import chart_checks, chart_lock, chart_variants
 
     faults = [f"no network uses patch {name}" for name in chart_variants.list_unused_patches()]
     releases, digests = chart_variants.find_distinct_releases(), {}

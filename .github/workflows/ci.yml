@@ -50,13 +50,13 @@ jobs:
       - run: |
           python3 -m venv .venv
           .venv/bin/pip install --quiet --constraint constraints.txt --editable '.[test]'
-          python3 -m tests.export.helmfile.binary
+          python3 -m tests.operations.export.helmfile.binary
       # A test compares these charts with the digests in the same file.
       - name: Download Bevel's charts
         run: |
           mkdir "$BEVEL_CHARTS"
           curl --fail --silent --show-error --location --retry 3 --output /tmp/bevel.tar.gz \
-            "$(jq --raw-output '.addresses[0]' bevel_tui/helm/bevel_release.json)"
+            "$(jq --raw-output '.addresses[0]' bevel_tui/clusters/helm/bevel_release.json)"
           tar --extract --gzip --strip-components 1 --file /tmp/bevel.tar.gz --directory "$BEVEL_CHARTS"
       - name: Print how the manifests change
         if: github.event_name == 'pull_request'

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from bevel_tui.adopt.read_releases import ContextSource
-    from bevel_tui.adopt.releases_to_networks import Adopted, RunningNetwork
-    from bevel_tui.kube.contexts import Hidden
+    from bevel_tui.clusters.kube.contexts import Hidden
+    from bevel_tui.operations.adopt.read_releases import ContextSource
+    from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
     from bevel_tui.records.survey import SurveyRow
 
 
@@ -31,8 +31,8 @@ async def adopt(
     Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied; usage if there is
     no such network, or more than one.
     """
-    from bevel_tui.adopt.read_releases import read_clusters
-    from bevel_tui.adopt.releases_to_networks import describe
+    from bevel_tui.operations.adopt.read_releases import read_clusters
+    from bevel_tui.operations.adopt.releases_to_networks import describe
 
     sources: dict[str, ContextSource] = {}
     if not contexts:
@@ -48,8 +48,8 @@ async def running_networks(
     The arguments are those of `adopt`. The clusters are only read. Raises BevelError: context-unknown,
     kubeconfig-unreadable, cluster-unreachable, access-denied, usage for clusters without such a network.
     """
-    from bevel_tui.adopt import releases_to_networks
-    from bevel_tui.adopt.read_releases import read_clusters
+    from bevel_tui.operations.adopt import releases_to_networks
+    from bevel_tui.operations.adopt.read_releases import read_clusters
 
     sources: dict[str, ContextSource] = {}
     if not contexts:
@@ -62,9 +62,9 @@ async def _answering(kubeconfig: str | None) -> tuple[tuple[str, ...], dict[str,
 
     The latter are in files of $KUBECONFIG whose entries have the same names as those of earlier files. Raises BevelError.
     """
-    from bevel_tui.adopt.read_releases import ContextSource
     from bevel_tui.api.contexts import look
-    from bevel_tui.kube.contexts import read
+    from bevel_tui.clusters.kube.contexts import read
+    from bevel_tui.operations.adopt.read_releases import ContextSource
     from bevel_tui.records.errors import BevelError, Code
 
     rows = {row.context: row async for row in look(kubeconfig)}

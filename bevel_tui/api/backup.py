@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
-    from bevel_tui.backup.encrypted_backup_file import Backup
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.backup.encrypted_backup_file import Backup
     from bevel_tui.records.errors import BevelError
 
 
@@ -27,21 +27,21 @@ async def take_backup(
     `on_failure` gets the name and the error of each organization that cannot be saved, and the others are returned.
     Without it, or if none can be saved, BevelError is raised.
     """
-    from bevel_tui.backup.take_backups import take_backups
+    from bevel_tui.operations.backup.take_backups import take_backups
 
     return await take_backups(network, kubeconfig, vault, on_failure)
 
 
 def seal_backup(backup: Backup, recipients: Iterable[str]) -> bytes:
     """Encrypt a backup to public keys (``age1...``, ``ssh-ed25519 ...``). Raises BevelError(usage)."""
-    from bevel_tui.backup.encrypted_backup_file import seal
+    from bevel_tui.operations.backup.encrypted_backup_file import seal
 
     return seal(backup, recipients)
 
 
 def unseal_backup(content: bytes, identities: Sequence[bytes]) -> Backup:
     """Decrypt a backup with the contents of key files of age or SSH. Raises BevelError(usage)."""
-    from bevel_tui.backup.encrypted_backup_file import unseal
+    from bevel_tui.operations.backup.encrypted_backup_file import unseal
 
     return unseal(content, identities)
 
@@ -61,7 +61,7 @@ async def restore_backup(
     Raises BevelError: destructive-change if the cluster has other keys, or if the organization's nodes still run in the
     backup's cluster (nothing was changed), or an error of the cluster.
     """
-    from bevel_tui.backup.restore import restore
+    from bevel_tui.operations.backup.restore import restore
 
     return await restore(backup, context, kubeconfig, vault, allow_destructive)
 
@@ -106,7 +106,7 @@ async def save_network_volumes(
     `on_failure` gets the name and the error of each organization whose volumes cannot be saved, and its backup is returned
     without volumes. Without it, or after an error that concerns all, BevelError is raised and no file remains.
     """
-    from bevel_tui.backup.save_volumes import save
+    from bevel_tui.operations.backup.save_volumes import save
 
     return await save(
         network,
@@ -123,7 +123,7 @@ async def save_network_volumes(
 
 def publish_volumes(backup: Backup, folder: Path) -> None:
     """Give the files of `save_volumes` the names that the backup has for them. Raises BevelError, also if one exists."""
-    from bevel_tui.backup.save_volumes import publish
+    from bevel_tui.operations.backup.save_volumes import publish
 
     publish(folder, backup.volumes)
 
@@ -133,7 +133,7 @@ async def check_volumes(
 ) -> None:
     """Check that `restore_volumes` has all files in `folder` and can create the volumes. Call it before `restore_backup`:
     a deployment would start restored keys with empty volumes. Changes nothing. Raises BevelError."""
-    from bevel_tui.backup.restore_volumes import check
+    from bevel_tui.operations.backup.restore_volumes import check
 
     await check(backup, context, folder, kubeconfig, storage_class)
 
@@ -154,7 +154,7 @@ async def restore_volumes(
     preset, or the cluster's default class. Raises BevelError; the next call begins again with the volume that was not
     finished.
     """
-    from bevel_tui.backup.restore_volumes import restore
+    from bevel_tui.operations.backup.restore_volumes import restore
 
     return await restore(
         backup, context, folder, identities, kubeconfig=kubeconfig, storage_class=storage_class, tell=tell

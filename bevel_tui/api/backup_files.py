@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.api import backup as steps
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
-    from bevel_tui.backup.encrypted_backup_file import Backup
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.backup.encrypted_backup_file import Backup
 
 Tell = Callable[[str], None]
 Volumes = Literal["none", "snapshot", "copy"]
@@ -37,8 +37,8 @@ class BackupOptions:
 
 def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
     """Public keys, from keys and from files with one on each line. Raises BevelError(usage) for an invalid one."""
-    from bevel_tui.backup.encrypted_backup_file import read_file
-    from bevel_tui.backup.key_files import parse_recipients
+    from bevel_tui.operations.backup.encrypted_backup_file import read_file
+    from bevel_tui.operations.backup.key_files import parse_recipients
 
     keys = []
     for text in keys_or_files:
@@ -56,7 +56,7 @@ def create_key(path: Path) -> tuple[Path, str]:
     """Write a new private age key, as `age-keygen` does, and return its file and the public key. No file is replaced."""
     import pyrage
 
-    from bevel_tui.backup.encrypted_backup_file import write_new
+    from bevel_tui.operations.backup.encrypted_backup_file import write_new
 
     identity = pyrage.x25519.Identity.generate()
     return write_new(path, f"# public key: {identity.to_public()}\n{identity}\n".encode()), str(identity.to_public())
@@ -121,8 +121,8 @@ async def write_backups(
 def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell: Tell, warn: Tell) -> None:
     from rich.filesize import decimal
 
-    from bevel_tui.backup.decide.completeness import describe_gaps, unsaved_volumes
-    from bevel_tui.backup.encrypted_backup_file import file_stem, write_new
+    from bevel_tui.operations.backup.decide.completeness import describe_gaps, unsaved_volumes
+    from bevel_tui.operations.backup.encrypted_backup_file import file_stem, write_new
 
     steps.publish_volumes(backup, options.folder)
     path = write_new(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
@@ -139,7 +139,7 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
 
 def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError]:
     """The error for a backup that lacks objects which the nodes of the preset need, if it does."""
-    from bevel_tui.backup.decide.completeness import describe_missing_objects, missing_objects
+    from bevel_tui.operations.backup.decide.completeness import describe_missing_objects, missing_objects
 
     missing = missing_objects(network, backup)
     if not missing:
@@ -162,8 +162,8 @@ def open_backup(
     """Decrypt a backup. Returns it with the unlocked keys, which its volumes need. Raises BevelError(usage)."""
     from functools import partial
 
-    from bevel_tui.backup.encrypted_backup_file import read_file
-    from bevel_tui.backup.key_files import unlock_key_file
+    from bevel_tui.operations.backup.encrypted_backup_file import read_file
+    from bevel_tui.operations.backup.key_files import unlock_key_file
 
     identities = [unlock_key_file(read_file(key), partial(ask_passphrase, key)) for key in key_files]
     return steps.unseal_backup(read_file(file), identities), identities
@@ -206,14 +206,14 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
 
 def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> str | None:
     """The kubeconfig for a restore: the given one or, for the backup's context, the one that its preset has for that cluster."""
-    from bevel_tui.backup.restore import find_saved_kubeconfig
+    from bevel_tui.operations.backup.restore import find_saved_kubeconfig
 
     return kubeconfig or (find_saved_kubeconfig(backup) if context == backup.context else None)
 
 
 def find_backed_up_network(backup: Backup) -> Network | None:
     """The preset that was deployed when the backup was taken. None if bevel-tui had not deployed the network."""
-    from bevel_tui.backup.decide.decide_restore import read_deployed_network
+    from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
 
     try:
         return read_deployed_network(backup)
@@ -223,7 +223,7 @@ def find_backed_up_network(backup: Backup) -> Network | None:
 
 def _tell_gaps(backup: Backup, warn: Tell) -> None:
     """Report what the nodes need and the backup does not contain."""
-    from bevel_tui.backup.decide.completeness import (
+    from bevel_tui.operations.backup.decide.completeness import (
         describe_gaps,
         describe_missing_objects,
         missing_objects,

@@ -26,7 +26,7 @@ async def doctor(
     gets sentences about downloads. It sends no request to a cluster. With `online` False, it also skips resolvers and
     downloads. Never raises.
     """
-    from bevel_tui.survey.doctor import examine_machine
+    from bevel_tui.clusters.survey.doctor import examine_machine
 
     return await examine_machine(
         kubeconfig=kubeconfig,
@@ -43,8 +43,8 @@ def contexts(kubeconfig: str | None = None) -> tuple[SurveyRow, ...]:
 
     Raises BevelError(kubeconfig-unreadable).
     """
-    from bevel_tui.kube.contexts import read
-    from bevel_tui.survey.contexts import list_rows
+    from bevel_tui.clusters.kube.contexts import read
+    from bevel_tui.clusters.survey.contexts import list_rows
 
     return list_rows(read(kubeconfig))
 
@@ -55,8 +55,8 @@ async def look(kubeconfig: str | None = None, names: Iterable[str] | None = None
     The clusters are only read. The row of an unusable context has the cause. Raises
     BevelError(kubeconfig-unreadable).
     """
-    from bevel_tui.kube.contexts import read
-    from bevel_tui.survey.contexts import survey_contexts
+    from bevel_tui.clusters.kube.contexts import read
+    from bevel_tui.clusters.survey.contexts import survey_contexts
 
     async with aclosing(survey_contexts(read(kubeconfig), None if names is None else tuple(names))) as rows:
         async for row in rows:
@@ -69,8 +69,8 @@ async def log_in(context: str, kubeconfig: str | None = None) -> None:
 
     Raises BevelError(access-denied) if the login fails, or if the context or kubeconfig does not exist.
     """
-    from bevel_tui.kube.contexts import read
-    from bevel_tui.kube.credentials import log_in as ask
+    from bevel_tui.clusters.kube.contexts import read
+    from bevel_tui.clusters.kube.credentials import log_in as ask
 
     await ask(read(kubeconfig), context)
 
@@ -78,6 +78,6 @@ async def log_in(context: str, kubeconfig: str | None = None) -> None:
 def terminal_taken() -> AbstractContextManager[None]:
     """Keep credential plugins away from the terminal while a full-screen program uses it. Only `log_in` may start
     one."""
-    from bevel_tui.kube.exec_plugins import terminal_taken as taken
+    from bevel_tui.clusters.kube.exec_plugins import terminal_taken as taken
 
     return taken()

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.stop_pause_retry import Cancellation
-    from bevel_tui.ledger.contracts import ShowRun
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.ledger.contracts import ShowRun
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
 
 
@@ -28,7 +28,7 @@ async def deploy_contract(
     receives the events of that run, and must read all of them.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.ledger import contracts
+    from bevel_tui.operations.ledger import contracts
 
     return await contracts.deploy_contract(network, source, options or RunOptions(), cancel, show)
 
@@ -38,28 +38,28 @@ def add_contract(network: Network, source: ContractSource, preset_folder: Path |
 
     Use the result for later calls and deployments. Its paths are relative to `preset_folder`, and absolute without one.
     """
-    from bevel_tui.ledger import contracts
+    from bevel_tui.operations.ledger import contracts
 
     return contracts.add_to_preset(network, source, preset_folder)
 
 
 async def invoke_contract(network: Network, call: ContractCall, *, kubeconfig: str | None = None) -> ContractResult:
     """Send a transaction and wait until it is committed. Raises BevelError: contract-refused says who refused and why."""
-    from bevel_tui.ledger import contracts
+    from bevel_tui.operations.ledger import contracts
 
     return await contracts.invoke_contract(network, call, kubeconfig)
 
 
 async def query_contract(network: Network, call: ContractCall, *, kubeconfig: str | None = None) -> ContractResult:
     """Call a function without a transaction. Raises BevelError."""
-    from bevel_tui.ledger import contracts
+    from bevel_tui.operations.ledger import contracts
 
     return await contracts.query_contract(network, call, kubeconfig)
 
 
 async def list_contracts(network: Network, *, kubeconfig: str | None = None) -> Sequence[Contract]:
     """The contracts that this operator can call. Raises BevelError."""
-    from bevel_tui.ledger import contracts
+    from bevel_tui.operations.ledger import contracts
 
     return await contracts.list_contracts(network, kubeconfig)
 
@@ -68,7 +68,7 @@ async def read_client_files(
     network: Network, identity: ClientIdentity | None, *, kubeconfig: str | None = None
 ) -> Mapping[str, str]:
     """The files of a client program that come from the clusters. Only `identity` adds a private key. Raises BevelError."""
-    from bevel_tui.ledger import contracts
+    from bevel_tui.operations.ledger import contracts
 
     return await contracts.read_client_files(network, identity, kubeconfig)
 

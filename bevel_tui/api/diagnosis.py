@@ -10,10 +10,10 @@ if TYPE_CHECKING:
     from bevel_tui.diagnosis.certificate_list import Expiry
     from bevel_tui.diagnosis.snapshot_changes import Moment
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.actions import Action, ActionDone, Subject
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import Snapshot
-    from bevel_tui.watch.watch import Watching
 
 
 def watch(
@@ -37,7 +37,7 @@ def watch(
     change gives another one. `probe`: seconds between two rounds of reachability checks; None: no checks. The
     clusters are only read. Entering raises BevelError: context-unknown, kubeconfig-unreadable.
     """
-    from bevel_tui.watch.watch import Watching, WatchScope
+    from bevel_tui.operations.watch.watch import Watching, WatchScope
 
     return Watching(
         WatchScope(
@@ -63,7 +63,7 @@ async def snapshot(
 
     `on_progress` gets incomplete snapshots in the meantime. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
     """
-    from bevel_tui.watch.watch import WatchScope, take_snapshot
+    from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
 
     targets = WatchScope(
         networks=tuple(networks), contexts=tuple(contexts), kubeconfig=kubeconfig, namespaces=frozenset(namespaces)
@@ -94,8 +94,8 @@ async def certificates(
     Without the right to read Secrets, the certificates from the gateways' TLS handshakes are listed, and `missing`
     says so. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
     """
-    from bevel_tui.watch.read_certificate_expiry import read_expiry
-    from bevel_tui.watch.watch import WatchScope
+    from bevel_tui.operations.watch.read_certificate_expiry import read_expiry
+    from bevel_tui.operations.watch.watch import WatchScope
 
     return await read_expiry(
         WatchScope(
@@ -138,7 +138,7 @@ def actions(snapshot: Snapshot, about: Subject, *, kubeconfig: str | None = None
 
     The commands can be pasted; they contain `kubeconfig` if it is not the default one.
     """
-    from bevel_tui.watch.repair_actions import offer_actions
+    from bevel_tui.operations.watch.repair_actions import offer_actions
 
     return offer_actions(snapshot, about.cluster, about.kind, about.namespace, about.name, kubeconfig)
 
@@ -149,9 +149,9 @@ async def act(action: Action, *, kubeconfig: str | None = None, readonly: bool =
     The other kinds have their own functions: `deploy` for retry-release, `Watching.probe` for rerun-checks. Raises
     BevelError: read-only, or an error of the cluster.
     """
+    from bevel_tui.operations.watch.perform_repair import perform
+    from bevel_tui.operations.watch.watch import connect
     from bevel_tui.records.errors import BevelError, Code
-    from bevel_tui.watch.perform_repair import perform
-    from bevel_tui.watch.watch import connect
 
     if readonly:
         raise BevelError(Code.READONLY, "Cannot make changes in read-only mode.")
@@ -161,6 +161,6 @@ async def act(action: Action, *, kubeconfig: str | None = None, readonly: bool =
 def bundle(snapshot: Snapshot, path: Path) -> tuple[str, ...]:
     """Write a support archive (.tar.gz) of a snapshot with masked secrets. Returns the names of its files. Raises
     OSError."""
-    from bevel_tui.watch.support_archive import write
+    from bevel_tui.operations.watch.support_archive import write
 
     return write(snapshot, diagnose(snapshot), path)

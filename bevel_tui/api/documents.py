@@ -47,7 +47,7 @@ def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
 
     Indy has IP addresses as hosts. Without a fixed address in the preset, they are only known after a run.
     """
-    from bevel_tui.deploy.run.outcome_exit_code import list_endpoints
+    from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
     from bevel_tui.platforms.common.pod_roles import find_roles
 
     return list_endpoints(plan(network).steps, {}, find_roles(network))
@@ -119,7 +119,7 @@ async def missing_charts(network: Network) -> tuple[str, ...]:
 
     Sources that the preset does not name (the default sources, placeholders) are not checked.
     """
-    from bevel_tui.helm.chart_sources import ChartLocator
+    from bevel_tui.clusters.helm.chart_sources import ChartLocator
     from bevel_tui.records.errors import BevelError
     from bevel_tui.records.steps import ReleaseStep
 

@@ -10,17 +10,17 @@ from bevel_tui.records.errors import BevelError
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.watch.read_evidence import ClusterReader
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
     from bevel_tui.records.survey import Answer
-    from bevel_tui.watch.read_evidence import ClusterReader
 
 
 def open_reader(
     cluster: ClusterSnapshot, kubeconfig: str | None
 ) -> contextlib.AbstractAsyncContextManager[ClusterReader]:
     """Connect to a cluster of a snapshot. Raises BevelError, also for errors of the API server within the block."""
-    from bevel_tui.watch import read_evidence
+    from bevel_tui.operations.watch import read_evidence
 
     return read_evidence.open_reader(cluster, kubeconfig)
 
@@ -45,13 +45,13 @@ async def read_secret_values(snapshot: Snapshot, kubeconfig: str | None) -> tupl
 
 async def read_exposure_warnings(network: Network, kubeconfig: str | None) -> list[CheckResult]:
     """What the objects of a running network offer to strangers. Clusters that do not answer are left out."""
-    from bevel_tui.deploy.probe.exposure import read_warnings
+    from bevel_tui.operations.deploy.probe.exposure import read_warnings
 
     return await read_warnings(network, kubeconfig)
 
 
 async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
     """Whether the clusters would permit and admit a deployment. Nothing is changed."""
-    from bevel_tui.deploy import examine_clusters
+    from bevel_tui.operations.deploy import examine_clusters
 
     return await examine_clusters.examine_clusters(network, options)

@@ -12,9 +12,9 @@ from bevel_tui.api.documents import plan
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.state.bundle_file import Bundle
-    from bevel_tui.deploy.handoff.bundle_import import Taken
     from bevel_tui.network.history import Past
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.handoff.bundle_import import Taken
     from bevel_tui.plan.graph import Plan
 
 
@@ -25,8 +25,8 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
     cluster.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.deploy.handoff.bundle_export import make_bundle
-    from bevel_tui.deploy.read_running_network import read_past
+    from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
+    from bevel_tui.operations.deploy.read_running_network import read_past
 
     stored_past = await read_past(network, options or RunOptions())
     past = None if stored_past is None else stored_past.after(network)
@@ -39,7 +39,7 @@ def open_bundle(path: Path, network: Network | None = None) -> Bundle:
     Raises BevelError(handoff-refused), also for bundles with private material.
     """
     from bevel_tui.clusters.state.bundle_file import load_bundle
-    from bevel_tui.deploy.handoff.bundle_import import check_against_plan
+    from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
     from bevel_tui.plan.running.past import read_bundled_past
 
     bundle = load_bundle(path)
@@ -61,8 +61,8 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
     Raises BevelError(handoff-refused) for material that the plan does not need, and errors of clusters.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.deploy.handoff.bundle_import import store_bundle
-    from bevel_tui.deploy.read_running_network import read_past
+    from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
+    from bevel_tui.operations.deploy.read_running_network import read_past
     from bevel_tui.plan.running.past import read_bundled_past
 
     own_past = await read_past(network, options or RunOptions())

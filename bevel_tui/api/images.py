@@ -9,8 +9,8 @@ from bevel_tui.api.documents import plan
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.deploy.needed_images import NeededChart, NeededImage
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.needed_images import NeededChart, NeededImage
     from bevel_tui.records.steps import ReleaseStep
 
 
@@ -23,11 +23,11 @@ async def list_images(
     The charts are fetched and rendered. Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
     `progress` gets sentences about downloads.
     """
+    from bevel_tui.clusters.helm.choose_driver import choose
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.deploy import needed_images
-    from bevel_tui.deploy.backends import choose_charts
-    from bevel_tui.helm.choose_driver import choose
     from bevel_tui.network.defaults import resolve_defaults
+    from bevel_tui.operations.deploy import needed_images
+    from bevel_tui.operations.deploy.backends import choose_charts
     from bevel_tui.platforms.registry import platform
 
     options = options or RunOptions()
@@ -44,7 +44,7 @@ async def list_images(
 
 def list_charts(network: Network) -> tuple[NeededChart, ...]:
     """Every chart that this operator's releases use, with its source. Pure."""
-    from bevel_tui.deploy import needed_images
+    from bevel_tui.operations.deploy import needed_images
 
     return needed_images.list_charts(network, _list_releases(network))
 

@@ -24,6 +24,6 @@ def parse_deployed(facts: NetworkFacts) -> Network:
 async def read_deployed(network: Network, *, kubeconfig: str | None = None) -> Network | None:
     """The network of the same name as its clusters have stored it, without edits that are not deployed. It has the
     contexts of `network`. None if no cluster that responds has it."""
-    from bevel_tui.deploy.read_running_network import read_deployed_network
+    from bevel_tui.operations.deploy.read_running_network import read_deployed_network
 
     return await read_deployed_network(network, kubeconfig)

@@ -21,7 +21,7 @@ async def follow_ledger(
     Some ledgers can only be read by short-lived pods; `pods` False forbids them. Close the generator
     (`contextlib.aclosing`) to end these pods.
     """
-    from bevel_tui.ledger.read_ledger import follow_ledger as follow
+    from bevel_tui.operations.ledger.read_ledger import follow_ledger as follow
 
     network = await resolve_running(network, kubeconfig)
     async with aclosing(follow(network, query, kubeconfig, pods=pods)) as entries:
@@ -36,7 +36,7 @@ async def open_ledger_entry(
 
     Raises BevelError.
     """
-    from bevel_tui.ledger.read_ledger import open_entry
+    from bevel_tui.operations.ledger.read_ledger import open_entry
 
     network = await resolve_running(network, kubeconfig)
     return await open_entry(network, name, channel, kubeconfig)

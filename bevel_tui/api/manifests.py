@@ -42,9 +42,9 @@ async def render_manifests(
 
     Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
     """
-    from bevel_tui.deploy.backends import choose_charts
-    from bevel_tui.helm.choose_driver import choose
-    from bevel_tui.helm.render_release import render_release
+    from bevel_tui.clusters.helm.choose_driver import choose
+    from bevel_tui.clusters.helm.render_release import render_release
+    from bevel_tui.operations.deploy.backends import choose_charts
     from bevel_tui.plan.route_chart import name_listeners
     from bevel_tui.records.masking.object_masking import mask_object
 

@@ -23,9 +23,9 @@ async def due_renewals(
     """What `renew` would do about certificates that expire within so many seconds, and with `authorities` about those of
     all CAs. Nothing is changed. Raises BevelError."""
     from bevel_tui.clusters.connect_clusters import cluster_error
-    from bevel_tui.kube.client import ApiError
-    from bevel_tui.renewal.decide.due_certificates import RenewalScope
-    from bevel_tui.renewal.renew import find_due_renewals
+    from bevel_tui.clusters.kube.client import ApiError
+    from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
+    from bevel_tui.operations.renewal.renew import find_due_renewals
 
     try:
         return await find_due_renewals(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig)
@@ -51,9 +51,9 @@ async def renew(
     With `new_keys` (``USER`` or ``ORGANIZATION/USER``), only these users get new keys, and their certificates are revoked.
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
-    from bevel_tui.kube.client import ApiError
-    from bevel_tui.renewal.decide.due_certificates import RenewalScope
-    from bevel_tui.renewal.renew import renew as run
+    from bevel_tui.clusters.kube.client import ApiError
+    from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
+    from bevel_tui.operations.renewal.renew import renew as run
 
     try:
         async with aclosing(

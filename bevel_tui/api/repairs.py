@@ -14,7 +14,7 @@ def add_deployment(
     actions: tuple[Action, ...], snapshot: Snapshot, finding: Finding, kubeconfig: str | None = None
 ) -> tuple[Action, ...]:
     """The actions, with a deployment of the finding's network if they have none."""
-    from bevel_tui.watch.repair_actions import offer_deployment
+    from bevel_tui.operations.watch.repair_actions import offer_deployment
 
     if any(action.kind == "retry-release" for action in actions):
         return actions

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.public_material import Place, Published
     from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
-    from bevel_tui.deploy.plan_diff import Change, Preview
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.plan_diff import Change, Preview
     from bevel_tui.reachability.dns.record_formats import Form
     from bevel_tui.records.dns import DomainState
     from bevel_tui.records.events import AnyEvent, DnsWaiting
@@ -34,7 +34,7 @@ async def deploy(
     After one `request` of `cancel`, running operations finish; after two, the run ends within 2 s. `control` (instead
     of `cancel`) is for screens: pause, retry, more time, cancel with or without a rollback.
     """
-    from bevel_tui.deploy.entry_points import deploy as run
+    from bevel_tui.operations.deploy.entry_points import deploy as run
 
     async with aclosing(run(network, None, options, cancel=cancel, control=control)) as events:
         async for event in events:
@@ -50,7 +50,7 @@ async def destroy(
 ) -> AsyncGenerator[AnyEvent, None]:
     """Remove the releases of the Network's plan in a safe order. Ledger data stays unless `options.purge_data` is
     set. Events and errors as in `deploy`."""
-    from bevel_tui.deploy.entry_points import destroy as run
+    from bevel_tui.operations.deploy.entry_points import destroy as run
 
     async with aclosing(run(network, None, options, cancel=cancel, control=control)) as events:
         async for event in events:
@@ -64,7 +64,7 @@ async def check(
 
     Nothing is changed. If `options.vantage` is not ``here``, each cluster runs a probe pod during the checks.
     """
-    from bevel_tui.deploy.entry_points import check as run
+    from bevel_tui.operations.deploy.entry_points import check as run
 
     async with aclosing(run(network, None, options, cancel=cancel)) as events:
         async for event in events:
@@ -78,7 +78,7 @@ async def domains(network: Network, options: RunOptions | None = None) -> list[D
     Recursive resolvers are asked only for names that the authoritative servers have, because they cache missing
     names. Raises BevelError.
     """
-    from bevel_tui.deploy.dns_status import read_domain_states
+    from bevel_tui.operations.deploy.dns_status import read_domain_states
 
     return await read_domain_states(network, options)
 
@@ -104,14 +104,14 @@ async def changes(network: Network, options: RunOptions | None = None) -> list[C
     Raises the errors of a deployment before its first change. Destructive changes are included, with the name
     (`needs`) that is missing in `options.allow_destructive`.
     """
-    from bevel_tui.deploy.plan_diff import find_changes
+    from bevel_tui.operations.deploy.plan_diff import find_changes
 
     return await find_changes(network, None, options)
 
 
 async def preview(network: Network, options: RunOptions | None = None) -> Preview:
     """What a deployment would do now: its `effects` in the ledger's words, and the `changes` behind them, as in `changes`."""
-    from bevel_tui.deploy.plan_diff import preview_deployment
+    from bevel_tui.operations.deploy.plan_diff import preview_deployment
 
     return await preview_deployment(network, None, options)
 
@@ -122,7 +122,7 @@ async def missing_roles(network: Network, options: RunOptions | None = None) -> 
     The cluster's owner gives it to ``kubectl auth reconcile -f -``. It has the missing namespaces, the roles, and their bindings
     to the user. Raises BevelError if a cluster cannot be used.
     """
-    from bevel_tui.deploy.missing_roles import find_missing_roles
+    from bevel_tui.operations.deploy.missing_roles import find_missing_roles
 
     return await find_missing_roles(network, options)
 
@@ -147,7 +147,7 @@ async def private_charts(
     chart-render) like a deployment. `progress` gets sentences about downloads.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.deploy.backends import choose_charts
+    from bevel_tui.operations.deploy.backends import choose_charts
     from bevel_tui.records.steps import ReleaseStep
 
     located = choose_charts(network, options or RunOptions(), {})
@@ -161,5 +161,9 @@ def prepare() -> None:
     """Import the modules for cluster access. This takes half a second, so a program can do it on another thread."""
     import importlib
 
-    for name in ("bevel_tui.watch.watch", "bevel_tui.kube.client", "bevel_tui.kube.official_client"):
+    for name in (
+        "bevel_tui.operations.watch.watch",
+        "bevel_tui.clusters.kube.client",
+        "bevel_tui.clusters.kube.official_client",
+    ):
         importlib.import_module(name)

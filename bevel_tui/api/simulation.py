@@ -15,8 +15,8 @@ async def read_loopback_routes(network: Network, *, kubeconfig: str | None = Non
     Other clusters, and clusters that do not answer, have no routes.
     """
     from bevel_tui.clusters.connect_clusters import simulation_of
+    from bevel_tui.clusters.kube.client import ApiError, KubeClient
     from bevel_tui.clusters.local_networks import find_by_context
-    from bevel_tui.kube.client import ApiError, KubeClient
     from bevel_tui.records.errors import BevelError
 
     routes: dict[str, str] = {}

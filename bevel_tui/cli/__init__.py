@@ -159,7 +159,7 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
     except (click.exceptions.Abort, KeyboardInterrupt):
         code = int(ExitCode.INTERRUPTED)
     except BevelError as error:
-        from bevel_tui.output.errors import show
+        from bevel_tui.cli.output.errors import show
 
         show(error)
         code = int(error.exit_code)
@@ -178,7 +178,7 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
         refusal = _of_cluster(error)
         if refusal is None:
             raise
-        from bevel_tui.output.errors import show
+        from bevel_tui.cli.output.errors import show
 
         show(refusal)
         code = int(refusal.exit_code)
@@ -187,9 +187,9 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
 
 def _of_cluster(error: Exception) -> BevelError | None:
     """The error for the user if a cluster refused a request, for example because the login has expired."""
-    if "bevel_tui.kube.client" not in sys.modules:  # importing it takes long
+    if "bevel_tui.clusters.kube.client" not in sys.modules:  # importing it takes long
         return None
     from bevel_tui.clusters.connect_clusters import cluster_error
-    from bevel_tui.kube.client import ApiError
+    from bevel_tui.clusters.kube.client import ApiError
 
     return cluster_error(None, error) if isinstance(error, ApiError) else None

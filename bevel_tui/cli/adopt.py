@@ -15,7 +15,7 @@ from bevel_tui.cli.common.output_file import must_be_new, write_preset
 from bevel_tui.records.errors import ExitCode
 
 if TYPE_CHECKING:
-    from bevel_tui.adopt.releases_to_networks import Adopted
+    from bevel_tui.operations.adopt.releases_to_networks import Adopted
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -75,7 +75,7 @@ def command(
 
 def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | None) -> None:
     """The preset to a file or standard output, what a person must know to standard error. Raises BevelError(USAGE)."""
-    from bevel_tui.adopt.preset_text import preset_text
+    from bevel_tui.operations.adopt.preset_text import preset_text
 
     write_preset(preset_text(found), output)
     for line in report_adoption(found, output, kubeconfig):
@@ -84,9 +84,9 @@ def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | 
 
 def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None) -> Iterator[str]:
     """What was found, what could not be told, and what can be done now."""
-    from bevel_tui.adopt.preset_text import describe_managers
+    from bevel_tui.operations.adopt.preset_text import describe_managers
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.records.shell import quoted
+    from bevel_tui.records.text.shell import quoted
 
     network = found.network
     record = platform(network.platform.type)

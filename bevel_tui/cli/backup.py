@@ -86,7 +86,7 @@ def command(
       bevel-tui backup --to ~/.ssh/id_ed25519.pub
       bevel-tui backup --to age1... --volumes copy
     """
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output.choose_renderer import results
 
     if releases and volumes == "none":
         raise click.UsageError("--release needs --volumes.")

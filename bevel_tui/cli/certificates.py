@@ -82,10 +82,10 @@ def command(
       bevel-tui certificates --preset my-network.yaml
       bevel-tui certificates --within 60d --exit-code     for a cron job
     """
+    from bevel_tui.cli.output import certificates
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.pager import paged
     from bevel_tui.diagnosis.certificate_list import SOON
-    from bevel_tui.output import certificates
-    from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.pager import paged
 
     contexts, namespaces = options.named_contexts(), options.named_namespaces()
     if file is not None:

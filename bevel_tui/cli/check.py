@@ -129,15 +129,15 @@ async def _run_round(network: Network, run: RunOptions, cancel: Cancellation) ->
 
 
 def _show_results(network: Network, arguments: CheckArguments, view: RunView) -> None:
-    from bevel_tui.output import checks
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output import checks
+    from bevel_tui.cli.output.choose_renderer import results
 
     code = view.finished.exit_code if view.finished else None
     if arguments.output == "json":
         text = checks.to_json(view.checks, network=network.name, simulated=view.simulated, exit_code=code)
         sys.stdout.write(text + "\n")
     elif arguments.output == "junit":
-        from bevel_tui.output.junit import to_junit
+        from bevel_tui.cli.output.junit import to_junit
 
         sys.stdout.write(to_junit(view.checks, network=network.name) + "\n")
     else:
@@ -150,8 +150,8 @@ async def _watch_checks(network: Network, arguments: CheckArguments, run: RunOpt
 
     The exit code is that of the last complete round. A cluster that cannot be read for a while does not end the watch.
     """
-    from bevel_tui.output import checks
-    from bevel_tui.output.check_watch import CheckWatcher
+    from bevel_tui.cli.output import checks
+    from bevel_tui.cli.output.check_watch import CheckWatcher
 
     watching = CheckWatcher(arguments.color, wide=arguments.output == "wide")
     code = int(ExitCode.OK)
@@ -176,7 +176,7 @@ async def _watch_checks(network: Network, arguments: CheckArguments, run: RunOpt
 
 
 def _show_failure(view: RunView) -> int:
-    from bevel_tui.output.errors import show
+    from bevel_tui.cli.output.errors import show
 
     finished = view.finished
     if finished is None:

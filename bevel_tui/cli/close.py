@@ -88,7 +88,7 @@ def _refuse_adopted_network(network: Network) -> None:
 
 
 def _print_changes(network: Network, run_options: RunOptions, output: str) -> int:
-    from bevel_tui.output import changes
+    from bevel_tui.cli.output import changes
 
     render_changes = changes.to_json if output == "jsonl" else changes.text
     text = render_changes(network.name, asyncio.run(api.preview(network, run_options)))

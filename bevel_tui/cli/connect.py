@@ -13,7 +13,7 @@ from bevel_tui import api
 from bevel_tui.api.contracts import find_client_command, has_contracts, read_client_files
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -113,8 +113,8 @@ async def write_files(
 ) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Write the connection files to a folder. Returns their names, and reasons why something is left out. Raises
     BevelError."""
-    from bevel_tui.export import connection
-    from bevel_tui.export import files as folder
+    from bevel_tui.operations.export import connection
+    from bevel_tui.operations.export import files as folder
     from bevel_tui.records.contracts import ClientIdentity
 
     plan = api.plan(network)

@@ -312,9 +312,9 @@ async def _deploy_contract(network: Network, source: ContractSource, given: dict
 
 
 def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: bool = False) -> None:
-    from bevel_tui.output import ledger
-    from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.text_stream import TextStream
+    from bevel_tui.cli.output import ledger
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.ledger_explorer import format_json_value
 
     paper = results(colour=given["color"])

@@ -15,10 +15,10 @@ from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
     from bevel_tui.ui.wizard.session import Setup
-    from bevel_tui.watch.watch import Watching
 
 
 #: seconds between two rounds of reachability checks

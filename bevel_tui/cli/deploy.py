@@ -28,7 +28,7 @@ from bevel_tui.cli.common.options import is_served, shows_screens
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.confirmation_text import size
 
 if TYPE_CHECKING:
@@ -92,10 +92,10 @@ def deploy(preset: str, **options: object) -> int:
 
 
 async def _run_deployment(preset: str, options: DeployArguments) -> int:
+    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.output import short_summary
-    from bevel_tui.output.choose_renderer import results
     from bevel_tui.views.next_steps import after, lines
 
     if options.output == "screen" and not shows_screens():
@@ -219,7 +219,7 @@ async def _deploy(
     network: Network, run_options: RunOptions, cancel: Cancellation, start_clusters: StartClusters | None
 ) -> AsyncIterator[AnyEvent]:
     """The events of a deployment, after those of starting its clusters."""
-    from bevel_tui.views.preparation import Preparation
+    from bevel_tui.views.deployment.preparation import Preparation
 
     if start_clusters is not None:
         preparation = Preparation(partial(start_clusters, network), cancel)
@@ -237,8 +237,8 @@ async def _start_local_clusters(preset: str, network: Network, emit: Callable[[A
     A name cannot have edits, so it stands for the preset that the clusters store, with what other commands have added.
     """
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.local.containers import start_clusters
-    from bevel_tui.output.text_stream import TextStream
+    from bevel_tui.cli.output.text_stream import TextStream
+    from bevel_tui.clusters.local.containers import start_clusters
     from bevel_tui.records.events import Notice
 
     def warn(text: str) -> None:
@@ -253,7 +253,7 @@ async def _start_local_clusters(preset: str, network: Network, emit: Callable[[A
 
 def _must_exist(charts: str) -> None:
     """Report a chart source that does not exist before any cluster is asked. Raises BevelError."""
-    from bevel_tui.helm.chart_sources import parse
+    from bevel_tui.clusters.helm.chart_sources import parse
 
     folder = parse(charts).path
     if folder is not None and not Path(folder).expanduser().exists():
@@ -261,7 +261,7 @@ def _must_exist(charts: str) -> None:
 
 
 async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> tuple[int, RunView]:
-    from bevel_tui.output.choose_renderer import choose, render
+    from bevel_tui.cli.output.choose_renderer import choose, render
     from bevel_tui.views.report.saved_runs import save
     from bevel_tui.views.state import RunView
 
@@ -278,7 +278,7 @@ async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> 
 
 
 def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:
-    from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.summary import write
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.summary import write
 
     write(results(colour=color), view, next_steps=next_steps, is_short=is_short)

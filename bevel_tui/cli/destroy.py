@@ -13,7 +13,7 @@ from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.deploy import RUN_BUDGET, show_run, write_summary
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.views.state import RunView

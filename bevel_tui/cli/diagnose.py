@@ -12,7 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.findings import Diagnosis
@@ -72,7 +72,7 @@ def command(
       bevel-tui diagnose my-network -o json
       bevel-tui diagnose --save now.json         to read it on another machine
     """
-    from bevel_tui.output.pager import paged
+    from bevel_tui.cli.output.pager import paged
     from bevel_tui.views.local_findings import adapt_findings
     from bevel_tui.views.one_network import select_network
 
@@ -133,11 +133,11 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
 
 
 def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color: str, *, checked: bool) -> int:
+    from bevel_tui.cli.output import diagnosis as findings
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.status import list_unchecked
     from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
     from bevel_tui.diagnosis.relations.network_presence import is_stopped, may_be_deployed
-    from bevel_tui.output import diagnosis as findings
-    from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.status import list_unchecked
 
     ledgers = list_ledger_lines(snapshot)
     clusters = [

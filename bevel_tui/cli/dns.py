@@ -57,9 +57,9 @@ def show_records(
     color: str,
 ) -> int:
     """Print the records on stdout, and missing information on stderr, so that the records can be piped."""
+    from bevel_tui.cli.output import dns
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.output import dns
-    from bevel_tui.output.choose_renderer import results
 
     network = options.load_network(preset, own)
     if cluster is not None and cluster not in {network_cluster.name for network_cluster in network.clusters}:

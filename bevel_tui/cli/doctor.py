@@ -54,8 +54,8 @@ def command(
     """
     if roles is not None:
         ctx.exit(print_missing_roles(options.require_preset(preset), own, roles, kubeconfig))
-    from bevel_tui.output import doctor
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output import doctor
+    from bevel_tui.cli.output.choose_renderer import results
 
     network = options.load_network(preset, own, decide=False) if preset else None
     examination = api.doctor(

@@ -11,8 +11,8 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import must_be_new, write_output
-from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.text import address_names
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -136,9 +136,9 @@ def _require_domains(network: Network) -> None:
 
 def write_alert_rules(network: Network, output: Path, *, force: bool) -> int:
     """Write the alert rules, a file for each cluster."""
-    from bevel_tui.export.files import write_export
-    from bevel_tui.export.prometheus_files import render_rule_files
-    from bevel_tui.export.releases import Work
+    from bevel_tui.operations.export.files import write_export
+    from bevel_tui.operations.export.prometheus_files import render_rule_files
+    from bevel_tui.operations.export.releases import Work
 
     rules = render_rule_files(Work(network, api.plan(network)))
     write_export(output, rules, {}, force=force)
@@ -154,8 +154,8 @@ def write_engine_folder(
 ) -> int:  # fmt: skip
     """Write a folder for a GitOps engine, with the charts."""
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.export import files
-    from bevel_tui.export.releases import Work, release_folder
+    from bevel_tui.operations.export import files
+    from bevel_tui.operations.export.releases import Work, release_folder
 
     plan = api.plan(network)
     target = files.ExportTarget(name, repository or files.REPOSITORY, branch, store)

@@ -14,7 +14,7 @@ from bevel_tui.cli.common.command_names import SHOWS_ALL
 @click.pass_context
 def command(ctx: click.Context, /, path: tuple[str, ...]) -> None:
     """Show help for a command, or explain a code such as POD-CRASH, dns-address or lease-held."""
-    from bevel_tui.output.pager import paged, write_markdown
+    from bevel_tui.cli.output.pager import paged, write_markdown
 
     context = ctx.find_root()
     if path == ("all",):

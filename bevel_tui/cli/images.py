@@ -13,10 +13,10 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
-    from bevel_tui.deploy.needed_images import NeededChart, NeededImage
+    from bevel_tui.operations.deploy.needed_images import NeededChart, NeededImage
 
 _COPY = {"skopeo": "skopeo copy --all docker://{source} docker://{target}", "crane": "crane copy {source} {target}"}
 
@@ -77,7 +77,7 @@ def _list_lines(images: Sequence[NeededImage], charts: Sequence[NeededChart]) ->
 
 def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[NeededChart]) -> list[str]:
     """Raises BevelError(USAGE) if no image has a mirror."""
-    from bevel_tui.helm.chart_archive import is_archive_url
+    from bevel_tui.clusters.helm.chart_archive import is_archive_url
 
     lines = [
         copy.format(source=quoted(image.source), target=quoted(image.target))

@@ -14,8 +14,8 @@ from bevel_tui.cli.common.output_file import must_be_new, write_preset
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
-    from bevel_tui.adopt.releases_to_networks import Adopted
     from bevel_tui.network.bevel_yaml.contexts_and_namespaces import ImportedLocations
+    from bevel_tui.operations.adopt.releases_to_networks import Adopted
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -95,9 +95,9 @@ def describe_running(
 
 async def _describe_network(file_places: ImportedLocations, name: str | None, kubeconfig: str | None) -> Adopted:
     """Describe the network that a network.yaml is about. Raises BevelError."""
-    from bevel_tui.adopt.releases_to_networks import NoNetworkError, SeveralNetworksError
+    from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, SeveralNetworksError
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.records.shell import quoted
+    from bevel_tui.records.text.shell import quoted
 
     namespaces = set(file_places.namespaces.values())
     try:

@@ -102,8 +102,8 @@ def _require_known_names(network: Network, arguments: LedgerArguments) -> None:
 
 async def _print_entry(network: Network, name: str, arguments: LedgerArguments) -> int:
     from bevel_tui.api.ledger import open_ledger_entry
-    from bevel_tui.output import ledger
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output import ledger
+    from bevel_tui.cli.output.choose_renderer import results
 
     entry = await open_ledger_entry(network, name, channel=arguments.channel, kubeconfig=arguments.kubeconfig)
     if entry is None:
@@ -121,7 +121,7 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
     from bevel_tui import settings
-    from bevel_tui.output.text_stream import TextStream
+    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
@@ -150,8 +150,8 @@ async def _has_simulated_cluster(network: Network, kubeconfig: str | None) -> bo
 async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     """Print heights and blocks, with --follow until Ctrl+C. Returns the exit code."""
     from bevel_tui.api.ledger import follow_ledger
-    from bevel_tui.output import ledger
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output import ledger
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery
     from bevel_tui.views.ledger_explorer import LedgerView
 

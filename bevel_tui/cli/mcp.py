@@ -45,8 +45,8 @@ def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubecon
             remedy="In the folder of bevel-tui, run: pip install '.[mcp]'",
         )
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.assistant.evidence import EvidenceReader
-    from bevel_tui.assistant.server import build_server
+    from bevel_tui.cli.assistant.evidence import EvidenceReader
+    from bevel_tui.cli.assistant.server import build_server
 
     contexts, namespaces = options.named_contexts(), options.named_namespaces()
     if file is not None and (preset or contexts or namespaces):

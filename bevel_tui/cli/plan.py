@@ -41,7 +41,7 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui plan my-network.yaml --diff            what would happen
       bevel-tui plan my-network.yaml --manifests peer0
     """
-    from bevel_tui.output.pager import paged
+    from bevel_tui.cli.output.pager import paged
 
     with paged():
         code = plan(options.require_preset(preset), **given)
@@ -71,8 +71,8 @@ def plan(
     if manifests is not None:
         if diff or exit_code or output == "mermaid":
             raise BevelError(Code.USAGE, "--manifests cannot be combined with --diff, --exit-code or -o mermaid.")
+        from bevel_tui.cli.output.manifests import print_manifests
         from bevel_tui.clusters.options import RunOptions
-        from bevel_tui.output.manifests import print_manifests
 
         sources = RunOptions(charts=charts, gateway_charts=gateway_charts)
         asyncio.run(print_manifests(network, manifests, sources, as_json=output == "json"))
@@ -97,7 +97,7 @@ def plan(
         journal=False,
     )
     preview = asyncio.run(api.preview(network, run_options))
-    from bevel_tui.output import changes
+    from bevel_tui.cli.output import changes
 
     render_changes = changes.to_json if output == "json" else changes.text
     sys.stdout.write(render_changes(network.name, preview).removesuffix("\n") + "\n")
@@ -111,7 +111,7 @@ def plan(
 def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
     """Say on stderr what is open to strangers, because an unchanged preset leaves it so."""
     from bevel_tui.api.evidence import read_exposure_warnings
-    from bevel_tui.output.text_stream import TextStream
+    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.problems import from_check, merge_equal
 
     warnings = asyncio.run(read_exposure_warnings(network, kubeconfig))

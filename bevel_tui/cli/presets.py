@@ -47,8 +47,8 @@ def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) ->
       bevel-tui presets show besu-two-clusters > my-network.yaml
       bevel-tui presets show > deployed.yaml
     """
+    from bevel_tui.cli.output.pager import paged
     from bevel_tui.network.save import HEADER
-    from bevel_tui.output.pager import paged
 
     if name in shipped.names() and not contexts:
         # only a checkout has the schema that the first line names

@@ -106,8 +106,8 @@ async def _renew_certificates(
     yes: bool,
     as_json: bool,
 ) -> int:
-    from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.renewal import line
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.renewal import line
     from bevel_tui.platforms.registry import platform
     from bevel_tui.views.renewal import list_next_steps
 

@@ -28,7 +28,7 @@ def command(ctx: click.Context, /, **given: Any) -> None:
       bevel-tui report                                     the latest run
       bevel-tui report 20260102 -o html --file run.html    by ID prefix
     """
-    from bevel_tui.output.pager import paged
+    from bevel_tui.cli.output.pager import paged
 
     rendered = ctx.get_parameter_source("output") is click.core.ParameterSource.DEFAULT
     with paged():
@@ -38,7 +38,7 @@ def command(ctx: click.Context, /, **given: Any) -> None:
 
 def report(run: str | None, *, output: Any, file: Path | None, rendered: bool = False) -> int:
     """`bevel-tui report`. `rendered`: on a terminal, show Markdown as formatted text. Raises BevelError."""
-    from bevel_tui.output.pager import write_markdown
+    from bevel_tui.cli.output.pager import write_markdown
     from bevel_tui.views.report import saved_runs
 
     text = saved_runs.render(saved_runs.of(run), output)

@@ -76,7 +76,7 @@ def command(
       bevel-tui restore FILE --key key.txt --context new-west
       bevel-tui deploy --preset my-network.yaml
     """
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output.choose_renderer import results
 
     backup, identities = open_backup(file, keys, _ask_passphrase)
     target_context = context or backup.context

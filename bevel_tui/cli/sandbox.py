@@ -11,7 +11,7 @@ from bevel_tui import api
 from bevel_tui.cli.certificates import Period
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.records.shell import in_context, quoted
+from bevel_tui.records.text.shell import in_context, quoted
 from bevel_tui.views.state_labels import plural
 
 

@@ -17,8 +17,8 @@ def command() -> None:
     Examples:
       bevel-tui schema > preset.schema.json   for validation in an editor
     """
+    from bevel_tui.cli.output.pager import paged
     from bevel_tui.network.schema import schema
-    from bevel_tui.output.pager import paged
 
     with paged():
         click.echo(json.dumps(schema(), indent=2, ensure_ascii=False))

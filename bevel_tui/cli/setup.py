@@ -17,10 +17,10 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.events import AnyEvent
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.session import Hooks, Setup, SimulatedClusters
-    from bevel_tui.watch.watch import Watching
 
 #: the result of the application if the user has chosen the demo; no exit code is negative
 _TO_DEMO = -1
@@ -105,9 +105,9 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
 
 def _print_result(app: BevelApp, setup: Setup) -> None:
     """Print the result of the last run, its files and the next commands after the wizard has closed."""
-    from bevel_tui.output import short_summary
-    from bevel_tui.output.choose_renderer import results
-    from bevel_tui.output.summary import closing
+    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.summary import closing
 
     runs = [session for session in app.sessions if session.deployment is not None and not session.deployment.check]
     if runs:
@@ -126,7 +126,7 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
 
 
 def _find_kubeconfigs(explicit: str | None) -> tuple[Path, ...]:
-    from bevel_tui.kube.contexts import kubeconfig_paths
+    from bevel_tui.clusters.kube.contexts import kubeconfig_paths
 
     return kubeconfig_paths(explicit)
 
@@ -158,8 +158,8 @@ def build_hooks(speed: float) -> Hooks:
                 )
 
         async def start_local(network: Network, emit: Callable[[AnyEvent], None]) -> Network:
-            from bevel_tui.local.containers import start_clusters
-            from bevel_tui.local.preset import use_local_clusters
+            from bevel_tui.clusters.local.containers import start_clusters
+            from bevel_tui.clusters.local.preset import use_local_clusters
 
             network = use_local_clusters(network)
             await start_clusters(network, lambda text: app.notify(text, timeout=60), emit)

@@ -47,8 +47,8 @@ def command(
       bevel-tui status                              networks in all contexts
       bevel-tui status my-network.yaml              the network in a preset
     """
-    from bevel_tui.output import status
-    from bevel_tui.output.choose_renderer import results
+    from bevel_tui.cli.output import status
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.one_network import select_network
     from bevel_tui.views.overview import overview
 

@@ -6,7 +6,7 @@ import base64
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.steps import Endpoint, ObjectRef
 
 

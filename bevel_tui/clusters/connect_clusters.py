@@ -8,8 +8,8 @@ from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.records.errors import BevelError, Code
@@ -25,7 +25,7 @@ _DESCRIPTION = ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE)
 
 async def connect_client(context: str, kubeconfig: str | None) -> ClusterClient:
     """Connect the real client. Raises BevelError."""
-    from bevel_tui.kube.guarded_client import GuardedClient
+    from bevel_tui.clusters.kube.guarded_client import GuardedClient
 
     return await GuardedClient.connect(context, kubeconfig)
 
@@ -172,7 +172,7 @@ def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
 
 def _is_unverified(kubeconfig: str | None, context: str) -> bool:
     """Whether the kubeconfig disables the verification of the API server's certificate (insecure-skip-tls-verify)."""
-    from bevel_tui.kube.contexts import read
+    from bevel_tui.clusters.kube.contexts import read
 
     try:
         return read(kubeconfig).context(context).insecure

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 
 
 async def create_missing(client: ClusterClient, obj: Mapping[str, Any]) -> bool:

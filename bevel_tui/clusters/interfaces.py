@@ -1,6 +1,6 @@
 """Interfaces that the engine needs: a plan, the source of charts, and the client of a cluster.
 
-`plan.graph.Plan`, `helm.release_charts.ReleaseCharts` and `kube.client.KubeClient` implement them; tests provide their
+`plan.graph.Plan`, `clusters.helm.release_charts.ReleaseCharts` and `clusters.kube.client.KubeClient` implement them; tests provide their
 own.
 """
 
@@ -11,7 +11,7 @@ from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import Any, Literal, Protocol
 
-from bevel_tui.kube.exec_streams import ExecStream
+from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.records.located_chart import Located
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -50,7 +50,7 @@ Objects = list[dict[str, Any]]
 
 
 class ClusterClient(Protocol):
-    """Client of one Kubernetes cluster. `kube.client.KubeClient` documents the methods."""
+    """Client of one Kubernetes cluster. `clusters.kube.client.KubeClient` documents the methods."""
 
     context: str
     #: URL of the API server

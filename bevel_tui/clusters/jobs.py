@@ -17,19 +17,19 @@ from typing import Any
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.kube.job_copies import copy_job
+from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.diagnosis.relations import autoscaling
-from bevel_tui.kube.client import ApiError, ref_of
-from bevel_tui.kube.job_copies import copy_job
-from bevel_tui.kube.readiness import has_exited_successfully
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.kubernetes.readiness import has_exited_successfully
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import Object, find_condition, get_name, get_pod_spec, get_spec, get_status
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.restricted_job import KEPT
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.survey.permissions import Need, describe_needs, find_missing_rights
+from bevel_tui.records.text.shell import kubectl
 
 #: values of `Problem.code`: the user or the pod is not allowed; the pod cannot run; it has not ended in time
 DENIED, STUCK, LATE = "job-denied", "job-stuck", "job-late"

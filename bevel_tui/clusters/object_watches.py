@@ -12,8 +12,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.kube.client import ApiError
-from bevel_tui.kube.readiness import API_VERSION
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.records.kubernetes.readiness import API_VERSION
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object, get_metadata, parse_time
 from bevel_tui.records.snapshot import ClusterSnapshot
 

@@ -17,11 +17,11 @@ from typing import Any, TypeVar
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.helm.release_records import unpacked
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import received_bundles
-from bevel_tui.helm.release_records import unpacked
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command

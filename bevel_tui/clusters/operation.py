@@ -15,10 +15,10 @@ from typing import TypeVar
 
 from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import Readers, evaluate, observe
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.operation import decide_operation
 from bevel_tui.plan.decide.proposal import Command, Proposal

@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, cast
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, require_job_rights, start_job
-from bevel_tui.kube.client import ApiError
-from bevel_tui.platforms.common.ledger_access import PodUnavailable
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.platforms.common.access.ledger_access import PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.probe_pod.job import START
 from bevel_tui.records.objects import Object
 
 if TYPE_CHECKING:
-    from bevel_tui.kube.client import KubeClient
+    from bevel_tui.clusters.kube.client import KubeClient
 
 #: log lines that are read after a lost connection
 _LINES = 100_000

@@ -7,8 +7,8 @@ import base64
 import time
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.gateways.registry import load_route_writer
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.reachability.routes.objects import BACKENDS, Edge, secret_of
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAYS

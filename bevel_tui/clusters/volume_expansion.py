@@ -12,14 +12,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
-from bevel_tui.records.quantities import quantity
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.quantities import quantity
 
 ALLOW_EXPANSION = {"allowVolumeExpansion": True}
 #: seconds between attempts while the API server's cache has not seen the change of a StorageClass

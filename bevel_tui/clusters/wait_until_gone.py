@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.kube.readiness import is_being_deleted
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.steps import ObjectRef
 
 

@@ -21,8 +21,8 @@ from bevel_tui.diagnosis.rules.all_rules import apply_wide_rules, collect_findin
 from bevel_tui.diagnosis.rules.dependencies import Needs
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
-from bevel_tui.records.shell import quoted, use_kubeconfig
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.shell import quoted, use_kubeconfig
 
 _NETWORK_COMMAND = re.compile(r"(^|&& )bevel-tui (?!restore )")
 

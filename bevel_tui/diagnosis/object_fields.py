@@ -212,6 +212,6 @@ def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str,
 
 
 def read_scope_settings(workload: Object) -> dict[str, str]:
-    """The ids and filters from the settings of a workload's containers (`watch.watched_kinds` keeps them)."""
+    """The ids and filters from the settings of a workload's containers (`operations.watch.watched_kinds` keeps them)."""
     settings: dict[str, str] = get_spec(workload).get("told") or {}
     return settings

@@ -1,6 +1,6 @@
 """What deserves a closer look: the namespaces with problems, and the running pods behind addresses that do not answer.
 
-Only this is read whole (`watch.investigation`).
+Only this is read whole (`operations.watch.investigation`).
 """
 
 from __future__ import annotations

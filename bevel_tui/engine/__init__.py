@@ -1,1 +1,1 @@
-"""Former places of three types that released programs import. The code is in `clusters` and `deploy`."""
+"""Former places of three types that released programs import. The code is in `clusters`."""

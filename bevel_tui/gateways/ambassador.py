@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.gateways import placeholder_ambassador_charts
+from bevel_tui.gateways import expected_ambassador_objects
 from bevel_tui.gateways.chart_versions import EDGE_STACK, EDGE_STACK_CRDS, EMISSARY, EMISSARY_CRDS, GatewayChart
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
@@ -244,10 +244,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     Raises KeyError for other charts.
     """
     renderers: dict[str, Callable[[ReleaseStep], Sequence[Object]]] = {
-        EMISSARY_CRDS.name: placeholder_ambassador_charts.emissary_crds,
-        EMISSARY.name: placeholder_ambassador_charts.build_emissary,
-        EDGE_STACK_CRDS.name: placeholder_ambassador_charts.edge_stack_crds,
-        EDGE_STACK.name: placeholder_ambassador_charts.edge_stack,
+        EMISSARY_CRDS.name: expected_ambassador_objects.emissary_crds,
+        EMISSARY.name: expected_ambassador_objects.build_emissary,
+        EDGE_STACK_CRDS.name: expected_ambassador_objects.edge_stack_crds,
+        EDGE_STACK.name: expected_ambassador_objects.edge_stack,
         DEFAULTS.name: _default_manifests,
     }
     return tuple(renderers[step.chart](step))
@@ -255,7 +255,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def _default_manifests(step: ReleaseStep) -> list[Object]:
     return [
-        placeholder_ambassador_charts.route(
+        expected_ambassador_objects.route(
             "Host",
             "bevel-catch-all",
             str(step.namespace),

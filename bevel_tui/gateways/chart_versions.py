@@ -1,6 +1,6 @@
 """Charts of the gateways: names, pinned versions, public sources and licences.
 
-The planner, `helm.chart_sources` and `plan` all use this table. Sources of the entries:
+The planner, `clusters.helm.chart_sources` and `plan` all use this table. Sources of the entries:
 
 * haproxy-ingress 0.14.6 is the archive that Bevel v1.3.0 bundles (``platforms/shared/charts/haproxy-ingress``). Its
   Chart.yaml names the project of the public repository.

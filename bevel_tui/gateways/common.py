@@ -19,7 +19,7 @@ from bevel_tui.platforms.common.step_ids import (
     gateway_ready_id,
     namespace_id,
 )
-from bevel_tui.records.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (

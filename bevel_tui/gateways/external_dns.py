@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.manifest_builders import (
     service_account,
 )
 from bevel_tui.platforms.common.step_ids import external_dns_id
-from bevel_tui.records.external_dns_annotations import CREDENTIAL_KEYS
+from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step

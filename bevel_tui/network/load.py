@@ -20,8 +20,8 @@ from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, printable
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.text import spelling_suggestions, text_files
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.strict_yaml_parser import Tree, YamlSyntaxError, read
 
 #: in bytes; the largest realistic preset has several ten thousand

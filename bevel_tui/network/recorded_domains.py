@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 
 from bevel_tui.network.model import Network
-from bevel_tui.records import address_names
 from bevel_tui.records.effects import GENESIS
+from bevel_tui.records.text import address_names
 
 
 def has_example_domains(network: Network) -> bool:

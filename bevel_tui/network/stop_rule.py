@@ -4,7 +4,7 @@
 - A node that works may stop if each service that depends on it keeps its quorum. A node whose state is unknown does not count.
 - A service that cannot spare the node even when all nodes work pauses instead.
 
-`clusters.node_stops` reads the states, and waits until the rule permits a stop.
+`clusters.nodes.node_stops` reads the states, and waits until the rule permits a stop.
 """
 
 from __future__ import annotations

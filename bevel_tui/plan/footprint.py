@@ -17,8 +17,8 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, WORKLOADS, has_host_path, read_policy
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Object, get_pod_spec, get_spec
-from bevel_tui.records.quantities import quantity
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.quantities import quantity
 
 #: objects whose manifests have nothing to count. Most releases of a large plan have only these
 _COUNTED_BY_KIND = frozenset({"ConfigMap", "Job", "Role", "RoleBinding", "Secret", "ServiceAccount"})

@@ -13,7 +13,6 @@ from itertools import pairwise
 
 from bevel_tui.plan import masked_json
 from bevel_tui.plan.graph import Plan
-from bevel_tui.records import address_names
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -26,6 +25,7 @@ from bevel_tui.records.steps import (
     SecretStep,
     Step,
 )
+from bevel_tui.records.text import address_names
 
 WIDTH = 80
 CRITICAL = "*"

@@ -29,8 +29,8 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadEdge, report_as_consequence
 from bevel_tui.records.checks import CheckResult, CheckStatus
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.shell import kubectl
 
 #: returns when an endpoint's component has started; None: when all components of the cluster have
 Ready = Callable[[Endpoint | None], Awaitable[None]]

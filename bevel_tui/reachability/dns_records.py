@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.reachability.gateway_addresses import is_ip as is_ip  # noqa: PLC0414 - a re-export
 from bevel_tui.records.events import DnsRecord
-from bevel_tui.records.external_dns_annotations import list_names
+from bevel_tui.records.gateways.external_dns_annotations import list_names
 
 
 def normalize_address(address: str) -> str:

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from bevel_tui.reachability.dns_records import records, zone_line
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, describe_unpublishable
 from bevel_tui.reachability.protocols.streams import FailureKind
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.shell import kubectl
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,7 @@ from typing import Literal
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
-from bevel_tui.records.shell import in_context
+from bevel_tui.records.text.shell import in_context
 
 Severity = Literal["error", "warning", "info"]
 #: effects of a command on a cluster, the least severe first

@@ -15,11 +15,11 @@ from typing import Annotated, Any, Final, Literal, Self, TypeVar
 
 from pydantic import ConfigDict, Field, PrivateAttr, SerializerFunctionWrapHandler, model_serializer, model_validator
 
-from bevel_tui.records import address_names
 from bevel_tui.records.exposure import Exposure
 from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, SecretRef, Subject, Text
 from bevel_tui.records.monitoring import Monitoring
 from bevel_tui.records.pods import Pods, PodSettings, Role, RoleSettings, Toleration, combine_settings
+from bevel_tui.records.text import address_names
 
 GatewayName = Literal["haproxy", "ambassador", "gateway-api", "istio", "none"]
 

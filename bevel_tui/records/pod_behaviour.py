@@ -1,6 +1,6 @@
 """The behaviour of a chart's pods as data, in one table for each chart.
 
-The planner reads the products of a release and the condition for its readiness. `helm.generated_charts` renders charts with
+The planner reads the products of a release and the condition for its readiness. `clusters.helm.generated_charts` renders charts with
 the same names and behaviour. The sandbox runs it.
 """
 

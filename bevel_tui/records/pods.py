@@ -15,7 +15,7 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from bevel_tui.records.fields import Model, Name, Text
-from bevel_tui.records.quantities import number, quantity
+from bevel_tui.records.text.quantities import number, quantity
 from bevel_tui.records.variables import Variables
 
 Size = Literal["production", "small"]

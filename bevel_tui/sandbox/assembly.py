@@ -14,9 +14,9 @@ import logging
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.kube.client import ApiError, KubeClient
-from bevel_tui.records import address_names
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
+from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.apiserver.command_result import Ended
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.fake_dns_admin import DnsAdministrator

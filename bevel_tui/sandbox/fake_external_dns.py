@@ -15,7 +15,7 @@ from datetime import UTC, datetime
 
 from bevel_tui.gateways.external_dns import find_settings
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers, owner_of
-from bevel_tui.records.external_dns_annotations import TARGETS, announced
+from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import MutableObject, get_annotations, get_name
 from bevel_tui.sandbox.fake_dns_admin import networks_in
 from bevel_tui.sandbox.workloads.services import balancer_addresses

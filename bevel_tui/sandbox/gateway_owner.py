@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from bevel_tui.kube.client import KubeClient
-from bevel_tui.kube.readiness import judge_readiness
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.gateways.listeners import list_missing_listeners
+from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import Object, get_name
 from bevel_tui.records.steps import ReleaseStep
 

@@ -27,7 +27,7 @@ import dns.rdatatype
 import dns.rrset
 import dns.update
 
-from bevel_tui.records import address_names
+from bevel_tui.records.text import address_names
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
+from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
-from bevel_tui.kube.client import KubeClient, ref_of
-from bevel_tui.kube.contexts import read
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.external_dns_annotations import CREDENTIAL_KEYS
+from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start

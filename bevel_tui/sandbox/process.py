@@ -82,7 +82,7 @@ async def serve(
 
     Raises BevelError(USAGE) for an unknown fault, and BevelError(SANDBOX) if the sandbox cannot start.
     """
-    from bevel_tui.kube.client import KubeClient
+    from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
     from bevel_tui.sandbox.assembly import Conductor
 

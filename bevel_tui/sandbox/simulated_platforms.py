@@ -5,10 +5,13 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from importlib import import_module
+from importlib.util import find_spec
+from pkgutil import iter_modules
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.plan.chart_manifests import behaviours
-from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.platforms.folders import FOLDERS
+from bevel_tui.sandbox import ledgers
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
 from bevel_tui.sandbox.workloads.shared_state import PlatformServices
 
@@ -23,17 +26,17 @@ def load_catalogue() -> Catalogue:
 
 def load_programs() -> Mapping[str, Callable[[Any], Awaitable[None]]]:
     """The programs of all containers, by the names in the catalogue."""
-    from bevel_tui.platforms.common.simulated import jobs
+    from bevel_tui.sandbox.ledgers.common import jobs
 
     programs = dict(jobs.CONTAINERS)
-    for module in _load_modules("simulation"):
+    for module in _load_modules("programs"):
         programs.update(module.CONTAINERS)
     return programs
 
 
 def load_services() -> tuple[PlatformServices, ...]:
     """The answers of each platform's components."""
-    return tuple(module.SERVICES for module in _load_modules("simulated_services"))
+    return tuple(module.SERVICES for module in _load_modules("services"))
 
 
 def join_services(services: Iterable[PlatformServices]) -> PlatformServices:
@@ -51,7 +54,11 @@ def load_faults() -> tuple[Fault, ...]:
     return tuple(fault for module in _load_modules("faults") for fault in module.FAULTS)
 
 
-def _load_modules(part: str) -> Iterator[Any]:
-    """The modules of all platforms for `part`, without duplicates, because platforms can share one."""
-    names = [record.modules[part] for record in PLATFORMS.values() if part in record.modules]
-    return map(import_module, dict.fromkeys(names))
+def _load_modules(name: str) -> Iterator[Any]:
+    """The module `name` of each simulated ledger that has one. Shared folders come first, so a ledger can override them."""
+    folders = [package.name for package in iter_modules(ledgers.__path__) if package.ispkg]
+    shared_folders = [folder for folder in folders if folder not in FOLDERS]
+    for folder in (*shared_folders, *FOLDERS):
+        module_name = f"{ledgers.__name__}.{folder}.{name}"
+        if folder in folders and find_spec(module_name) is not None:
+            yield import_module(module_name)

@@ -225,7 +225,7 @@ class BevelApp(OrderedKeys[int]):
 
     def offer_transaction(self, session: Session) -> None:
         """Show the ledger that a run has deployed, with the question for a transaction."""
-        from bevel_tui.records.shell import quoted
+        from bevel_tui.records.text.shell import quoted
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
         deployment, deployed = session.deployment, session.deployed

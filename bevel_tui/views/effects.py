@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.views.state_labels import plural
 
 if TYPE_CHECKING:
-    from bevel_tui.deploy.plan_diff import Preview
+    from bevel_tui.operations.deploy.plan_diff import Preview
     from bevel_tui.records.effects import Effect
 
 #: signs of effects: impossible, needs consent, warning, others

@@ -5,19 +5,19 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bevel_tui.diagnosis.health.judge import judge_health, judge_links
+from bevel_tui.network.wizard import choices, fields, questions, tables
+from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import get_status
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, find_worst, name_role
 from bevel_tui.views.state_labels import few
-from bevel_tui.wizard import choices, fields, questions, tables
-from bevel_tui.wizard.proposals import role_field
 
 if TYPE_CHECKING:
+    from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
     from bevel_tui.views.overview import OrganizationRow, Overview
-    from bevel_tui.wizard.answers import Draft
 
 #: the most signs for one role; the rules refuse larger numbers, but the user may have typed one
 _MOST_NODES = 100

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.checks import is_closable
 
 if TYPE_CHECKING:

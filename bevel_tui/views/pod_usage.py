@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from bevel_tui.records.objects import Object, get_name
-from bevel_tui.records.quantities import quantity
+from bevel_tui.records.text.quantities import quantity
 
 #: the samples in a chart
 _SAMPLES = 4

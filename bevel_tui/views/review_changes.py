@@ -11,19 +11,19 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from bevel_tui import api
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.wizard import fields, tables
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.views.effects import list_signed_effects
 from bevel_tui.views.state_labels import Line, few
 from bevel_tui.views.text_width import Canvas, wrap
-from bevel_tui.wizard import fields, tables
-from bevel_tui.wizard.answers import Draft
-from bevel_tui.wizard.proposals import role_field
 
 if TYPE_CHECKING:
-    from bevel_tui.deploy.plan_diff import Change, Preview
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.plan_diff import Change, Preview
 
 _STYLES = {"+": "green", "~": "yellow", "-": "bold red", "✗": "bold red", "!": "bold yellow", "•": ""}
 #: what steps other than releases change

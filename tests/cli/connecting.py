@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 import dns.resolver
 import yaml
 
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
 from tests.cli.operating import CONTEXTS, Operator

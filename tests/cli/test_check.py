@@ -18,7 +18,7 @@ from xml.etree import ElementTree
 import pytest
 import yaml
 
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
 
 pytestmark = pytest.mark.sandbox

@@ -17,8 +17,8 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.kube.client import ApiError, KubeClient
-from bevel_tui.kube.contexts import read
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.records.steps import ObjectRef
 
 pytestmark = pytest.mark.sandbox

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.cli.common.effects_question import judge_changes
-from bevel_tui.deploy.plan_diff import Change
+from bevel_tui.operations.deploy.plan_diff import Change
 from bevel_tui.records.errors import BevelError
 
 LOST = Change(

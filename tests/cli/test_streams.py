@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.output.text_stream import TextStream
+from bevel_tui.cli.output.text_stream import TextStream
 
 FULL = Path("/dev/full")
 

@@ -1,5 +1,5 @@
 """The clusters in memory, which the tests of deployments define."""
 
-from tests.deploy.conftest import world
+from tests.operations.deploy.conftest import world
 
 __all__ = ["world"]

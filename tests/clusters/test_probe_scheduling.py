@@ -11,7 +11,7 @@ import pytest
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, StartedJob
 from bevel_tui.records.steps import ObjectRef
-from tests.deploy.conftest import MemoryCluster
+from tests.operations.deploy.conftest import MemoryCluster
 
 pytestmark = pytest.mark.looptime(start=0)
 JOB = ObjectRef("batch/v1", "Job", "probe", "org")

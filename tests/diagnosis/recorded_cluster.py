@@ -17,13 +17,13 @@ from pathlib import Path
 from typing import Any, cast
 from unittest import mock
 
-from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.operations.watch import release_and_vault_details
+from bevel_tui.operations.watch.watch import Watching, WatchScope, complete_snapshot
+from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot, VaultHealth
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.watch import release_and_vault_details
-from bevel_tui.watch.watch import Watching, WatchScope, complete_snapshot
-from bevel_tui.watch.watched_kinds import API_VERSION
 from tests.diagnosis.reported import NOW
 
 CONTEXT, NETWORK = "east", "net"

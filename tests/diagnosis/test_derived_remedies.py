@@ -10,9 +10,9 @@ import pytest
 from bevel_tui.diagnosis.finding import make_finding
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, compose_advice
 from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
+from bevel_tui.operations.watch.watched_kinds import reduce_object
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
-from bevel_tui.watch.watched_kinds import reduce_object
 from tests.diagnosis.reported import NOW, meta, pod
 
 SERVICE = {"metadata": meta("orderer"), "spec": {"clusterIP": "10.96.0.7", "ports": [{"port": 7050}]}}

@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
 from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone
 from bevel_tui.diagnosis.short_findings import list_new_evidence
+from bevel_tui.operations.watch.changed_objects import compare_objects
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.masking.redaction import MASK, mask_text
 from bevel_tui.records.snapshot import (
@@ -28,7 +29,6 @@ from bevel_tui.records.snapshot import (
     SnapshotStep,
 )
 from bevel_tui.records.snapshot_file import from_tree
-from bevel_tui.watch.changed_objects import compare_objects
 from tests.diagnosis.reported import NOW, crash, meta, pod
 from tests.diagnosis.reported.checks import failed_check
 from tests.diagnosis.test_fixtures import FIXTURES, read

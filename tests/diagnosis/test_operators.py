@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.operations.watch.related_objects import find_served_version
 from bevel_tui.records.snapshot import ReleaseState
-from bevel_tui.watch.related_objects import find_served_version
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_RECORD, NO_ROUTE
 from tests.diagnosis.reported.collection import collect

@@ -29,7 +29,12 @@ _PREDICATE = re.compile(r"_?(?:is|has|states)_")
 #: modules in which `reason` is a text of another program
 FOREIGN = {"reachability/protocols/streams.py"}
 #: modules that compare a sentence with another text, only so that they do not print the same twice; no wording matters there
-AVOID_REPEATS = {"deploy/dns/dns_step.py", "output/checks.py", "views/checks.py", "views/reachability.py"}
+AVOID_REPEATS = {
+    "operations/deploy/dns/dns_step.py",
+    "cli/output/checks.py",
+    "views/checks.py",
+    "views/reachability.py",
+}
 
 
 def _has_sentence(node: ast.AST) -> bool:

@@ -14,9 +14,9 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
+from bevel_tui.operations.watch.planned_objects import build_network_facts
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, ProgramAnswer, Snapshot
-from bevel_tui.watch.planned_objects import build_network_facts
 from tests.platforms.networks import document
 
 NOW = 1_800_000_000.0

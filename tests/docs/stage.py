@@ -26,7 +26,7 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.cli import main
-from bevel_tui.helm.release_charts import ReleaseCharts
+from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
@@ -90,7 +90,7 @@ class Stage:
         (self.home / "network.yaml").write_text(preset)
         shutil.copy(self.home / "bevels.yaml", self.home / "bevel-network.yaml")
         (self.home / "assets").mkdir(exist_ok=True)
-        shutil.copy(ROOT / "tests" / "contracts" / "solc_output.json", self.home / "assets")
+        shutil.copy(ROOT / "tests" / "operations" / "ledger" / "solc_output.json", self.home / "assets")
         shutil.copy(self.runs()[-1] / "events.jsonl", self.home / "events.jsonl")
 
     def runs(self) -> list[Path]:

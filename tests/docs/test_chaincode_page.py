@@ -16,9 +16,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.cli import main
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
 from bevel_tui.records.contracts import ContractCall
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.docs.pages import commands
 from tests.offline.attempts import guard_environment
 from tests.sandbox.conftest import running

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.kube.client import KubeClient, ref_of
-from bevel_tui.kube.readiness import balancer_addresses
+from bevel_tui.clusters.kube.client import KubeClient, ref_of
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture

@@ -21,20 +21,20 @@ NOT_HERE = {
     r"bevel-tui deploy .*--local": "clusters in containers: .ci/published-images runs it",
     r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "the network of --local",
     r"kubectl get prometheus ": "the types of the Prometheus operator",
-    r"bevel-tui export .*alert-rules": "the preset of the page: tests/export/test_alert_rules.py exports one",
+    r"bevel-tui export .*alert-rules": "the preset of the page: tests/operations/export/test_alert_rules.py exports one",
     r"bevel-tui deploy .*--domain ": "clusters of a cloud: tests/docs/test_clusters_page.py",
     r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "another ledger than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
-    r"\.venv/bin/python client\.py": "the environment is not installed: tests/contracts/test_sandbox.py runs both commands",
+    r"\.venv/bin/python client\.py": "the environment is not installed: tests/operations/ledger/test_sandbox.py runs both commands",
     r"solc ": "a compiler: the stage has its output",
     r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
-    r"bevel-tui adopt ": "a network that others deployed: tests/adopt deploys some",
+    r"bevel-tui adopt ": "a network that others deployed: tests/operations/adopt deploys some",
     r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
     r"kubectl .* port-forward |kubectl .* exec besu-node": "a container that runs",
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
-        "a key of the reader: tests/backup/test_sealed_backup.py and test_restore.py make theirs"
+        "a key of the reader: tests/operations/backup/test_sealed_backup.py and test_restore.py make theirs"
     ),
-    r"bevel-tui renew ": "a Fabric network, and Besu's is deployed here: tests/renewal/test_renewal.py renews one",
+    r"bevel-tui renew ": "a Fabric network, and Besu's is deployed here: tests/operations/renewal/test_renewal.py renews one",
     r"pip install \./bevel-tui$": "the wheel, which tests/package installs in empty environments",
     r'echo "\$KUBECONFIG_TEXT"': "would write over the kubeconfig of the other commands with a secret of the reader",
     r"python3 -m venv": "installs: .ci/run takes these lines from the page itself, and tests/package installs the wheel",
@@ -46,7 +46,7 @@ NOT_HERE = {
     r"git (diff|pull)": "for whoever changes the program",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
-        "minutes for all platforms: tests/cluster/test_presets.py types `--preset` for each platform, "
+        "minutes for all platforms: tests/control_plane/test_presets.py types `--preset` for each platform, "
         "tests/docs/test_tutorial.py `--sandbox`, and tests/sandbox/test_whole.py deploys every preset"
     ),
 }

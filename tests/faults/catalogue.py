@@ -40,9 +40,9 @@ MODULES = (
     "tests.faults.test_faults",
     "tests.faults.test_connections",
     "tests.faults.test_virtual",
-    "tests.cluster.test_faults",
-    "tests.deploy.test_memory",
-    "tests.deploy.test_run",
+    "tests.control_plane.test_faults",
+    "tests.operations.deploy.test_memory",
+    "tests.operations.deploy.test_run",
 )
 
 Test = TypeVar("Test", bound=Callable[..., object])

@@ -82,8 +82,8 @@ def simulated(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
 @contextlib.contextmanager
 def real(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
     """Real control planes, with somebody who plays their nodes, pods, gateways and DNS. LookupError: not built."""
-    from tests.cluster import binary, planes
-    from tests.cluster.playing import Player
+    from tests.control_plane import binary, planes
+    from tests.control_plane.playing import Player
 
     path = binary.find()
     if path is None:

@@ -7,8 +7,8 @@ import json
 import re
 from typing import Any
 
-from bevel_tui.kube.client import ApiError, KubeClient
-from bevel_tui.kube.contexts import read
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.reachability.probe_pod.job import ROLE, ROLE_PROBE
 from bevel_tui.records.steps import ObjectRef
 

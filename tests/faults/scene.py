@@ -7,12 +7,12 @@ from collections.abc import Awaitable, Callable, Iterator
 from typing import Any
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger
 from bevel_tui.sandbox.apiserver import SimulatedCluster
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 
 
 class Scene:

@@ -16,9 +16,9 @@ import pytest
 import yaml
 
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.deploy.install import api_outage as silence
-from bevel_tui.deploy.run import event_log as emitter
-from bevel_tui.deploy.run import event_log as journal
+from bevel_tui.operations.deploy.install import api_outage as silence
+from bevel_tui.operations.deploy.run import event_log as emitter
+from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
 from tests.faults.catalogue import fault
 from tests.faults.scene import Scene, answer, ended, every

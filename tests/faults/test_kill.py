@@ -1,6 +1,6 @@
 """Broken at seeded events on the real process with real Helm and simulated clusters.
 
-`tests/cluster/test_kill.py` does it on real control planes, `soak.py` beside this as often as one likes.
+`tests/control_plane/test_kill.py` does it on real control planes, `soak.py` beside this as often as one likes.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.jobs import is_ready

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.load import load
-from tests.deploy.conftest import MemoryCluster
-from tests.deploy.recorded import PresetWorld, references, started, virtual
 from tests.faults.catalogue import fault
+from tests.operations.deploy.conftest import MemoryCluster
+from tests.operations.deploy.recorded import PresetWorld, references, started, virtual
 
 #: seconds that each answer takes, and each Helm operation at such a server
 ANSWER, HELM = 2.0, 90.0

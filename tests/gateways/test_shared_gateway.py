@@ -11,8 +11,8 @@ import shutil
 
 import pytest
 
-from bevel_tui.deploy.admission.gateway import judge_gateway
-from bevel_tui.kube.client import KubeClient, ref_of
+from bevel_tui.clusters.kube.client import KubeClient, ref_of
+from bevel_tui.operations.deploy.admission.gateway import judge_gateway
 from bevel_tui.plan import route_chart
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections
@@ -21,7 +21,7 @@ from bevel_tui.reachability.dns.record_formats import render_annotation
 from bevel_tui.reachability.dns.zone_changes import list_changes
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.records.errors import Code
-from bevel_tui.records.external_dns_annotations import OLD_ANNOTATION, announced
+from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION, announced
 from bevel_tui.records.gateways.listeners import find_listener
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig

@@ -8,8 +8,8 @@ import functools
 import itertools
 
 from bevel_tui.clusters.state import inventory
-from bevel_tui.deploy.run.network_records import find_outdated_records
-from bevel_tui.deploy.running.founding_record import begin_record, end_record
+from bevel_tui.operations.deploy.run.network_records import find_outdated_records
+from bevel_tui.operations.deploy.running.founding_record import begin_record, end_record
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, remember_plans
 from bevel_tui.plan.decide.removals import records_id

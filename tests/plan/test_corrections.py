@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.deploy.decide.release_digests import release_digest
 from bevel_tui.network.load import load
+from bevel_tui.operations.deploy.decide.release_digests import release_digest
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import (
     group_corrections,

@@ -14,11 +14,11 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.deploy.plan_diff import value_differences
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.plan_diff import value_differences
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.records.steps import ReleaseStep

@@ -15,7 +15,7 @@ from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.objects import matches_selector
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 from bevel_tui.sandbox.workloads.nodes import find_node
 from tests.plan.test_pod_settings import find_objects, find_pods, list_releases, make_network
 

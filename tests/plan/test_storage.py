@@ -17,7 +17,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.release_steps import CLUSTER_SCOPED
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size, list_claims
 from bevel_tui.records.steps import ClusterFact, ReleaseStep, find_placeholders
-from tests.contract.rendering import private_copy, render
+from tests.charts.rendering import private_copy, render
 from tests.platforms.networks import CLUSTERS, NO_CA, besu, corda, fabric, indy, quorum, substrate
 from tests.tools import binaries
 

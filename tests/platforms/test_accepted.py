@@ -17,8 +17,8 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
-from tests.cluster import binary, planes
-from tests.contract.topologies import MORE, TOPOLOGIES
+from tests.charts.topologies import MORE, TOPOLOGIES
+from tests.control_plane import binary, planes
 
 #: stands for a handed file; some charts put it where base64 must be
 FILE = "Y29udGVudA=="

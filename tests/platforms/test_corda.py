@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.corda import chart_parts
-from bevel_tui.platforms.corda.placeholder_node_chart import REGISTRATION_CHECKED
+from bevel_tui.platforms.corda.expected_node_objects import REGISTRATION_CHECKED
 from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, SecretStep, SecretValue

@@ -22,8 +22,8 @@ from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.corda import change_rules, notary_registration
 from bevel_tui.platforms.corda.exposure import find_exposures
 from bevel_tui.records.objects import Object, get_pod_spec
-from bevel_tui.records.shell import read_script
 from bevel_tui.records.steps import HandoffStep, PasswordsStep, ReleaseStep, SecretStep
+from bevel_tui.records.text.shell import read_script
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from tests.platforms.networks import corda
 

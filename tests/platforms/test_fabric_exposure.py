@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from cryptography import x509
 
-from bevel_tui.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.corrections import take_back_corrections
 from bevel_tui.platforms.common.pod_commands import PodAnswer

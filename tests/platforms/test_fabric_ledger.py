@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import NodeAccess, PodUnavailable
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess, PodUnavailable
 from bevel_tui.platforms.fabric.ledger import ledger_reader
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
 from bevel_tui.platforms.fabric.ledger.ledger_heights import Heights, list_nodes

@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE, manifests
+from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE, manifests
 from bevel_tui.platforms.indy.planner import PRIVATE_SECRETS, PUBLIC_SECRETS, steps
 from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, HandoffStep, ReleaseStep
 from tests.platforms.networks import CLUSTERS, NAMELESS, REGISTRY, VAULT, indy

@@ -10,7 +10,7 @@ import pytest
 import zmq
 
 from bevel_tui.platforms.indy.derived_secrets import derive_secret
-from bevel_tui.platforms.indy.simulated.keys import new_identity
+from bevel_tui.sandbox.ledgers.indy.keys import new_identity
 
 IDENTITY = new_identity("beta-steward-1")
 SECRETS = {name: {"value": json.dumps(value).encode()} for name, value in IDENTITY.secrets.items()}

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from bevel_tui.helm.private_copy import apply_patches
-from bevel_tui.platforms.indy.placeholder_charts import KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.clusters.helm.private_copy import apply_patches
+from bevel_tui.platforms.indy.expected_objects import KEYS_OF_ONE_RUN, REGISTERED_ONCE
 
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
 

@@ -28,6 +28,7 @@ def run(tmp_path):
     package = tmp_path / "bevel_tui"
     shutil.copytree(Path(bevel_tui.__file__).parent, package, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copytree(Path(__file__).with_name("pebble"), package / "platforms/pebble")
+    shutil.move(package / "platforms/pebble/simulated", package / "sandbox/ledgers/pebble")
     registry = package / "platforms/folders.py"
     text = registry.read_text()
     registry.write_text(text.replace('FOLDERS = ("besu",', 'FOLDERS = ("pebble", "besu",'))

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import yaml
 
-from bevel_tui.helm.large_numbers import default_digits
+from bevel_tui.clusters.helm.large_numbers import default_digits
 from bevel_tui.platforms.common.numbers import as_digits, format_value
 from tests.tools import binaries
 

@@ -13,7 +13,7 @@ from bevel_tui.network.rules import problems
 from bevel_tui.platforms.common import step_ids as ids
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretStep, SecretValue, Step
-from tests.contract.summaries import workload
+from tests.charts.summaries import workload
 from tests.platforms.networks import networks
 
 WORKLOADS = ("Job", "StatefulSet", "Deployment")

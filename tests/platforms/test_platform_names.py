@@ -11,6 +11,7 @@ from pathlib import Path
 import bevel_tui
 
 PACKAGE = Path(bevel_tui.__file__).parent
+OWN_FOLDERS = ("platforms/", "sandbox/ledgers/")
 NAMED = re.compile("fabric|besu|goquorum|indy|corda|cenm|substrate|tessera|ethereum", re.IGNORECASE)
 #: a quorum is also a part of every consensus, so only these forms name the platform
 QUORUM_TEXT, QUORUM_NAME = re.compile(r"quorum\b.*"), re.compile(r"platforms\.quorum\b|quorum_(settings|roles)")
@@ -59,6 +60,8 @@ def names_a_platform(path):
 
 
 def test_no_module_outside_platforms_names_one():
-    outside = (path for path in PACKAGE.rglob("*.py") if path.relative_to(PACKAGE).parts[0] != "platforms")
+    outside = (
+        path for path in PACKAGE.rglob("*.py") if not path.relative_to(PACKAGE).as_posix().startswith(OWN_FOLDERS)
+    )
     found = {path.relative_to(PACKAGE).as_posix() for path in outside if names_a_platform(path)}
     assert found == set()

@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.early_starts import find_rule
 from bevel_tui.platforms.patch_catalogue import load_patches
-from bevel_tui.platforms.quorum.placeholder_charts import manifests
+from bevel_tui.platforms.quorum.expected_objects import manifests
 from bevel_tui.platforms.quorum.planner import steps
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretValue
 from tests.platforms.ethereum.networks import as_open

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.simulated.blocks import Blocks
+from bevel_tui.sandbox.ledgers.common.blocks import Blocks
 
 OLD, OTHER, NEW = frozenset({"old"}), frozenset({"other"}), frozenset({"new"})
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import trustme
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.catalogue import BY_ID, page
 from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server

@@ -15,10 +15,10 @@ import zmq.asyncio
 from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.pool_agreement import compare, describe_transactions, read_facts
 from bevel_tui.platforms.indy.probes import pool_member
-from bevel_tui.platforms.indy.simulated.keys import new_identity
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.sandbox.ledgers.indy.keys import new_identity
 
 NOW = 1_800_000_000
 #: an answer of indy-node 1.13.2 to GET_TXN, without the transaction itself and its proof

@@ -7,11 +7,11 @@ import json
 import pytest
 from aiohttp import web
 
-from bevel_tui.platforms.ethereum.simulated.programs import decode
 from bevel_tui.platforms.ethereum.transaction import prove, sign_new_transaction
 from bevel_tui.reachability.ledger_questions import NodeInterface
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.sandbox.ledgers.ethereum.programs import decode
 
 
 @pytest.mark.parametrize("chain_id", [1, 1337, 2**40])
@@ -20,7 +20,7 @@ def test_the_transaction_is_signed_for_its_chain(chain_id: int) -> None:
     from eth_hash.auto import keccak
     from eth_keys.datatypes import Signature
 
-    from bevel_tui.platforms.ethereum.simulated.programs import encode
+    from bevel_tui.sandbox.ledgers.ethereum.programs import encode
 
     fields = decode(bytes.fromhex(sign_new_transaction(chain_id)[2:]))
     assert isinstance(fields, list)

@@ -17,11 +17,11 @@ from bevel_tui.platforms.ethereum.private_transaction import (
     choose_parties,
     prove_between,
 )
-from bevel_tui.platforms.ethereum.simulated.programs import decode
 from bevel_tui.reachability.ledger_questions import NodeInterface
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.sandbox.ledgers.ethereum.programs import decode
 
 ORGANIZATIONS = ("supplychain", "carrier", "store")
 

@@ -13,7 +13,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.cli import dns as command
-from bevel_tui.output.dns import print_changes, select_zone
+from bevel_tui.cli.output.dns import print_changes, select_zone
 from bevel_tui.reachability.dns import terraform
 from bevel_tui.reachability.dns.record_formats import FORMS, render_changes
 from bevel_tui.reachability.dns.zone_changes import NameContent, list_changes

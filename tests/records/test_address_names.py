@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.reachability.dns.wait import gate
 from bevel_tui.reachability.probe_pod.cluster_paths import PodFailure, PodReport, _choose_remedy
-from bevel_tui.records import address_names
+from bevel_tui.records.text import address_names
 
 
 @pytest.mark.parametrize(

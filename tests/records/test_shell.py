@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import bevel_tui
-from bevel_tui.records.shell import helm, in_context, kubectl, quoted
+from bevel_tui.records.text.shell import helm, in_context, kubectl, quoted
 
 WORDS = (
     "east",

@@ -14,7 +14,7 @@ from typing import Any, cast
 
 import pytest
 
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.steps import ObjectRef, PasswordsStep
 from bevel_tui.sandbox.apiserver import SimulatedCluster
@@ -211,7 +211,7 @@ class Rehearsal:
                 ObjectRef("v1", "Secret", step.name, step.namespace), {"stringData": data}
             )
         elif step.kind == "keys":
-            from bevel_tui.deploy.install.keys_step import make_keys
+            from bevel_tui.operations.deploy.install.keys_step import make_keys
 
             meta = {"name": step.name, "namespace": step.namespace}
             data = make_keys(step.keys, None)
@@ -242,7 +242,7 @@ class Rehearsal:
                 await asyncio.sleep(0.02)
 
     async def create(self, context: str, obj: dict[str, Any]) -> None:
-        from bevel_tui.kube.client import ApiError
+        from bevel_tui.clusters.kube.client import ApiError
 
         try:
             await self.box.clients[context].create(obj)
@@ -275,7 +275,7 @@ class Rehearsal:
     async def told(self, step: Any, context: str) -> Any:
         """The values of a release with what its clusters tell; what is asked of StorageClasses stays."""
         from bevel_tui.clusters import object_values as objectvalues
-        from bevel_tui.deploy.dns.addresses import find_address
+        from bevel_tui.operations.deploy.dns.addresses import find_address
         from bevel_tui.records.steps import ClusterFact
 
         async def put(node: Any) -> Any:

@@ -1,6 +1,6 @@
 """The sandbox counts one vote in each block."""
 
-from bevel_tui.platforms.ethereum.simulated.votes import Tally
+from bevel_tui.sandbox.ledgers.ethereum.votes import Tally
 
 
 def test_a_candidate_needs_blocks_of_most_validators():

@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.corda.simulated.services import Zones
 from bevel_tui.records.events import CheckDone, RunFinished
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import network
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.save import dump
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve

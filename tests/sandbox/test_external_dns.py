@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.deploy.entry_points import deploy, destroy
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.entry_points import deploy, destroy
 from bevel_tui.plan.build import build
-from bevel_tui.records.external_dns_annotations import OLD_ANNOTATION
+from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
 from tests.parts import up_to
 from tests.sandbox.conftest import running

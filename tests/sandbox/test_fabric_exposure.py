@@ -11,14 +11,14 @@ import pytest
 from cryptography import x509
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.fabric.simulated.ca_database import CA_SECRET, find_database
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
+from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import network
 

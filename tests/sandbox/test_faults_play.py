@@ -19,9 +19,9 @@ from typing import Any, cast
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.diagnosis.rules.failing_containers import FRESH
-from bevel_tui.kube.client import KubeClient
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bevel_tui.platforms.common.base58 import encode
-from bevel_tui.platforms.indy.simulated.keys import curve_public, new_identity, verkey_of, z85
+from bevel_tui.sandbox.ledgers.indy.keys import curve_public, new_identity, verkey_of, z85
 
 
 def test_known_vectors() -> None:

@@ -9,12 +9,12 @@ import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
-from bevel_tui.ledger.read_ledger import follow_ledger, open_entry
-from bevel_tui.platforms.indy.simulated.programs import Pools
-from bevel_tui.platforms.indy.simulated.services import read_transaction
+from bevel_tui.operations.ledger.read_ledger import follow_ledger, open_entry
 from bevel_tui.platforms.indy.transaction import prove
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
+from bevel_tui.sandbox.ledgers.indy.programs import Pools
+from bevel_tui.sandbox.ledgers.indy.services import read_transaction
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
 pytestmark = pytest.mark.sandbox

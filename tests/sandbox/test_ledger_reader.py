@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
 from bevel_tui.platforms.ethereum.transaction import sign_new_transaction
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.workloads.service_backends import component_behind
 from tests.sandbox.conftest import Rehearsal, rehearsal
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from bevel_tui.network.load import load
 from bevel_tui.network.save import dump
-from bevel_tui.records.external_dns_annotations import OLD_ANNOTATION
+from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
 
 Box = Any
@@ -112,7 +112,7 @@ async def test_sandbox_creates_each_requested_record_once(rehearse: Any) -> None
 async def test_real_control_planes_keep_their_controllers(tmp_path: Any) -> None:
     from contextlib import AsyncExitStack
 
-    from bevel_tui.kube.client import KubeClient
+    from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
     from bevel_tui.sandbox.assembly import Conductor
 

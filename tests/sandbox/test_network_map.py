@@ -6,7 +6,7 @@ import json
 from types import SimpleNamespace
 from typing import Any
 
-from bevel_tui.platforms.corda.simulated.services import answer, key_store
+from bevel_tui.sandbox.ledgers.corda.services import answer, key_store
 from bevel_tui.sandbox.workloads.shared_state import World
 
 ROOT = "/certs/rootcakeystore"

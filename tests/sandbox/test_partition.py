@@ -10,11 +10,11 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.save import dump
-from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
-from bevel_tui.platforms.fabric.simulated.written_blocks import add_block
+from bevel_tui.operations.watch.checks import ask_nodes_once
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from bevel_tui.watch.checks import ask_nodes_once
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 

@@ -6,8 +6,8 @@ import base64
 import json
 from typing import Any
 
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
-from bevel_tui.platforms.ethereum.simulated.programs import key_of, validators_of
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
+from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.workloads.service_backends import component_behind
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 from tests.platforms.ethereum.networks import call_gateway

@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 from cryptography import x509
 
-from bevel_tui.ledger.read_ledger import follow_ledger
-from bevel_tui.platforms.corda.simulated.services import CACHE_SECONDS, Zones, key_store, root_in
+from bevel_tui.operations.ledger.read_ledger import follow_ledger
 from bevel_tui.records.ledger import LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, names_of, self_signed
+from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, key_store, root_in
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
 ONE, TWO = "corda-one-cluster", "corda-two-clusters"

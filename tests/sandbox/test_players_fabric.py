@@ -8,8 +8,8 @@ from typing import Any
 
 from cryptography import x509
 
-from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
 from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 
 NS = "supplychain-net"
 EAST = "east"

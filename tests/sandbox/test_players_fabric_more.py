@@ -9,8 +9,8 @@ from typing import Any
 
 from cryptography import x509
 
-from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
 from bevel_tui.sandbox.ledger_certificates import ATTRIBUTES
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 
 NS, CARRIER = "supplychain-net", "carrier-net"
 EAST, WEST = "east", "west"

@@ -13,7 +13,7 @@ from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
-from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
 NS, CARRIER, BROKER = "supplychain-net", "carrier-net", "broker-net"

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.indy.simulated.programs import Pools, ledger_id, parse_transactions
+from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
 EAST, WEST = "east", "west"

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS as FIELDS
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger, answer
-from bevel_tui.platforms.ethereum.simulated.programs import key_of, validators_of
-from bevel_tui.platforms.quorum.simulated.programs import pass_through_script
+from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS as FIELDS
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
+from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
+from bevel_tui.sandbox.ledgers.quorum.programs import pass_through_script
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind
 from tests.platforms.ethereum.networks import as_open
 

@@ -10,10 +10,10 @@ import pytest
 
 from bevel_tui.platforms.common import base58
 from bevel_tui.platforms.substrate import probes as health
-from bevel_tui.platforms.substrate.simulated.chain import PERIOD
-from bevel_tui.platforms.substrate.simulated.programs import is_peer_id, peer_id, public_of, ss58
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import read
+from bevel_tui.sandbox.ledgers.substrate.chain import PERIOD
+from bevel_tui.sandbox.ledgers.substrate.programs import is_peer_id, peer_id, public_of, ss58
 from bevel_tui.sandbox.workloads.fake_probe_pod import play
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox import process
 

@@ -19,12 +19,12 @@ import pytest
 from aiohttp import web
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.kube.client import KubeClient
 from bevel_tui.network.load import parse
-from bevel_tui.platforms.ethereum.simulated.services import answer_metrics
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.ledgers.ethereum.services import answer_metrics
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.services import selected_pods

@@ -6,8 +6,8 @@ import json
 
 import pytest
 
-from bevel_tui.platforms.besu.simulated.programs import refusal as besu
-from bevel_tui.platforms.quorum.simulated.programs import refusal as quorum
+from bevel_tui.sandbox.ledgers.besu.programs import refusal as besu
+from bevel_tui.sandbox.ledgers.quorum.programs import refusal as quorum
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.platforms.common.simulated.jobs import named_objects
 from bevel_tui.records.gateways.routes import covers_host
 from bevel_tui.sandbox.gateway.routes import RouteBackend, service_target
+from bevel_tui.sandbox.ledgers.common.jobs import named_objects
 
 
 @pytest.mark.parametrize(

@@ -12,9 +12,9 @@ import yaml
 
 from bevel_tui.network.history import Past
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.ethereum.simulated import programs as votes
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger, SimulatedNode
-from bevel_tui.platforms.ethereum.simulated.programs import extra_data, new_key
+from bevel_tui.sandbox.ledgers.ethereum import programs as votes
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode
+from bevel_tui.sandbox.ledgers.ethereum.programs import extra_data, new_key
 
 
 class Clock:

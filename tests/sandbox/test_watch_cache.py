@@ -8,7 +8,7 @@ from typing import Any, cast
 
 import pytest
 
-from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.sandbox.workloads import watch_cache
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 

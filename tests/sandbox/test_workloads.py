@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads import api_writes as hands
 from bevel_tui.sandbox.workloads import watch_cache

@@ -23,7 +23,7 @@ import pytest
 import trustme
 import yaml
 
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.labels import is_ours
 
 pytestmark = [

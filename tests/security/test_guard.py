@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.kube import contexts
+from bevel_tui.clusters.kube import contexts
 from tests.guard import GUARD
 
 TEXT = "apiVersion: v1\nkind: Config\n"
@@ -57,5 +57,5 @@ def test_what_the_product_does_itself_is_seen_at_once(tmp_path: Path) -> None:
     contexts.read(str(path))
     exec(compile(f"open({str(path)!r}, 'w').close()", contexts.__file__, "exec"), {})
     path.write_text(TEXT)
-    assert "kube/contexts.py:1 does open" in "".join(GUARD.end())
+    assert "clusters/kube/contexts.py:1 does open" in "".join(GUARD.end())
     GUARD.begin()

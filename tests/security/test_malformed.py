@@ -15,7 +15,7 @@ import yaml
 from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
 
-from bevel_tui.kube import contexts, credentials
+from bevel_tui.clusters.kube import contexts, credentials
 from bevel_tui.network.load import parse
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 

@@ -16,12 +16,12 @@ from xml.etree import ElementTree
 import pytest
 from pydantic import ValidationError
 
-from bevel_tui.deploy.plan_diff import Change, Difference, Preview
-from bevel_tui.output import changes, checks, errors, junit, live, summary
-from bevel_tui.output.jsonl import JsonLines
-from bevel_tui.output.lines import LineRenderer
-from bevel_tui.output.live import frame
-from bevel_tui.output.text_stream import TextStream
+from bevel_tui.cli.output import changes, checks, errors, junit, live, summary
+from bevel_tui.cli.output.jsonl import JsonLines
+from bevel_tui.cli.output.lines import LineRenderer
+from bevel_tui.cli.output.live import frame
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
 from bevel_tui.views.state import RunView

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.platforms.ethereum.simulated.chain import Ledger
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from tests.sequences.operator import PRESET, Operator
 
 #: kinds that other people's applications consist of here

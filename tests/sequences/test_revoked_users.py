@@ -10,12 +10,12 @@ import pytest
 from cryptography import x509
 
 from bevel_tui import api
-from bevel_tui.kube.client import KubeClient
-from bevel_tui.platforms.fabric.simulated.ca_database import CA_SECRET, find_database
-from bevel_tui.platforms.fabric.simulated.ledgers import Ledgers
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.contracts import ContractCall
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
+from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sandbox.test_prometheus import operator_kind
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.test_irreversible_changes import refuse, succeed, told

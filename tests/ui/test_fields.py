@@ -111,7 +111,7 @@ async def test_a_new_organization_gets_the_name_typed(press: Press, monkeypatch,
 
 
 def test_typing_a_cluster_name_does_not_move_other_organizations() -> None:
-    from bevel_tui.wizard.answers import Draft
+    from bevel_tui.network.wizard.answers import Draft
 
     draft = Draft()
     draft.pick(("kind-east", "kind-b"))

@@ -11,12 +11,12 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.network.shipped import names
+from bevel_tui.network.wizard import tables
+from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import screen_of
-from bevel_tui.wizard import tables
-from bevel_tui.wizard.answers import Draft
 from tests.ui.snapshot import running
 from tests.ui.test_wizard import press, shows, type_text
 from tests.ui.wizard import wizard

@@ -13,8 +13,8 @@ from typing import Any, cast
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.kube.client import KubeClient
 from bevel_tui.sandbox.assembly import Conductor
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve

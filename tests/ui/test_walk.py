@@ -13,8 +13,8 @@ from textual.widgets import Input
 from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.cli.setup import build_wizard
-from bevel_tui.deploy.read_running_network import read_past
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.operations.deploy.read_running_network import read_past
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp

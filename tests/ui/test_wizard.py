@@ -15,12 +15,12 @@ from textual.pilot import Pilot
 from textual.widgets import DataTable, Input, OptionList
 
 from bevel_tui import api
+from bevel_tui.clusters.survey.providers import find_gateways
 from bevel_tui.network import load
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.survey.providers import find_gateways
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.context_rows import column_widths, shortened

@@ -6,22 +6,22 @@ import pytest
 from rich.cells import cell_len
 
 from bevel_tui import api
-from bevel_tui.deploy.plan_diff import Change, Preview
+from bevel_tui.network.wizard import tables
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone
+from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_panels import draw_needs
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
 from bevel_tui.views.review_changes import PresetComparison, list_cluster_changes, list_preset_changes
-from bevel_tui.views.run_drawing import describe_run
-from bevel_tui.views.run_panels import draw_needs
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
-from bevel_tui.wizard import tables
-from bevel_tui.wizard.answers import Draft
 from tests.ui.dashboard.recorded import image_gone
 from tests.ui.runs import recording, until
 

@@ -7,8 +7,8 @@ from dataclasses import replace
 from bevel_tui import api
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.views.deployment.release_tree import ReleaseRow, releases
 from bevel_tui.views.overview import OverviewPlace, places
-from bevel_tui.views.release_tree import ReleaseRow, releases
 from tests.ui.dashboard.recorded import POD, healthy, image_gone
 
 

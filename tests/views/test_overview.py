@@ -10,7 +10,7 @@ from bevel_tui import api
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views import release_tree
+from bevel_tui.views.deployment import release_tree
 from bevel_tui.views.object_health import ObjectHealth
 from bevel_tui.views.overview import Overview, belongs, matrix, overview, places, worst
 from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone

@@ -1,6 +1,6 @@
 import io
 
-from bevel_tui.output.errors import show
+from bevel_tui.cli.output.errors import show
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import draw_problem, format_problem, merge_equal

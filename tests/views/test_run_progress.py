@@ -7,10 +7,10 @@ import pytest
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.records import events as ev
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.views.preparation import Preparation
-from bevel_tui.views.run_drawing import describe_run
-from bevel_tui.views.run_problems import list_run_problems
-from bevel_tui.views.run_progress import count_steps
+from bevel_tui.views.deployment.preparation import Preparation
+from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_problems import list_run_problems
+from bevel_tui.views.deployment.run_progress import count_steps
 from bevel_tui.views.state import RunView
 from tests.stories import IMAGE
 

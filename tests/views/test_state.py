@@ -10,11 +10,11 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from pydantic import TypeAdapter
 
-from bevel_tui.output.jsonl import JsonLines
-from bevel_tui.output.lines import LineRenderer
-from bevel_tui.output.live import frame
-from bevel_tui.output.summary import write
-from bevel_tui.output.text_stream import TextStream
+from bevel_tui.cli.output.jsonl import JsonLines
+from bevel_tui.cli.output.lines import LineRenderer
+from bevel_tui.cli.output.live import frame
+from bevel_tui.cli.output.summary import write
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding

@@ -14,7 +14,7 @@ from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, parse_inventory
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import find_nearest
 
 #: the first part of ``--context CLUSTER=CONTEXT``
@@ -91,8 +91,8 @@ def _describe_no_network(search: Search, name: str | None) -> NoNetworkError:
 
 def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
     """Check that the records say enough to change the network. `has_operator`: --as or -n is given. Raises BevelError."""
-    from bevel_tui.deploy.read_running_network import has_releases
     from bevel_tui.network.history import of_data
+    from bevel_tui.operations.deploy.read_running_network import has_releases
 
     network, found = deployed.network, deployed.found
     if not has_operator and found.has_several_operators():

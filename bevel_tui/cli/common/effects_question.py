@@ -12,15 +12,15 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.deploy.plan_diff import Change
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.deploy.plan_diff import Change
 
 
 async def confirm_effects(
     question: str, network: Network, options: RunOptions, *, notes: Sequence[str] = (), remedy: str | None = None
 ) -> None:
     """Show what a deployment would do, and ask. Raises BevelError as `confirm` and `api.preview` do, and for a refusal."""
-    from bevel_tui.output.text_stream import TextStream
+    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.effects import list_effect_lines
 
     if sys.stdin.isatty() and sys.stderr.isatty():
@@ -49,7 +49,7 @@ def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
         )
         if exit_code or not all(change.is_presumed for change in changes if change.remedy):
             raise refusal
-        from bevel_tui.output import errors
+        from bevel_tui.cli.output import errors
 
         errors.show(refusal, is_warning=True)
     _refuse_destructive(changes)

@@ -316,7 +316,7 @@ def _choose_clusters(network: Network, *, local: bool) -> Network:
     )
     if not (local or is_local(network) or (not describes_preset and _may_use_local(network.name))):
         return network
-    from bevel_tui.local.preset import has_other_clusters, use_local_clusters
+    from bevel_tui.clusters.local.preset import has_other_clusters, use_local_clusters
 
     if has_other_clusters(network, ctx.params.get("kubeconfig")):
         if not local:
@@ -361,12 +361,12 @@ def load_network(preset: str, own: Iterable[str] = (), *, decide: bool = True, l
     are read. Commands that plan or deploy do it themselves. Raises BevelError.
     """
     from bevel_tui import api
+    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in
     from bevel_tui.network.recorded_domains import has_example_domains
-    from bevel_tui.output.text_stream import TextStream
-    from bevel_tui.records.shell import quoted
+    from bevel_tui.records.text.shell import quoted
 
     deployed = get_found_network()
     if deployed is not None:
@@ -440,14 +440,14 @@ def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool =
 
 
 def _write_note(text: str) -> None:
-    from bevel_tui.output.text_stream import TextStream
+    from bevel_tui.cli.output.text_stream import TextStream
 
     TextStream(sys.stderr).line(f"note: {text}")
 
 
 def repeat_options(own: Iterable[str] = ()) -> str:
     """The `--as`, `--context`, `-n` and `--domain` options of the current command, to repeat after the preset."""
-    from bevel_tui.records.shell import quoted
+    from bevel_tui.records.text.shell import quoted
 
     flags = [
         ("--as", own),

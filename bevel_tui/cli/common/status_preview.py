@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
-from bevel_tui.output.text_stream import is_dumb, is_terminal
+from bevel_tui.cli.output.text_stream import is_dumb, is_terminal
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:

@@ -58,8 +58,8 @@ def command(ctx: click.Context, /) -> None:
 def run_screens() -> int:
     """Show the demo on its screens, and return the exit code. Raises BevelError for invalid settings."""
     from bevel_tui.cli.demo.in_lines import print_next_steps
+    from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.network.load import parse
-    from bevel_tui.output.choose_renderer import results
 
     app = build_app(parse(PRESET))
     with api.terminal_taken():

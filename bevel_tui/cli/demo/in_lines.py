@@ -7,11 +7,11 @@ from collections.abc import AsyncIterator, Callable
 
 from bevel_tui import api
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.cli.output import diagnosis as diagnosis_text
+from bevel_tui.cli.output import short_summary, summary
+from bevel_tui.cli.output.choose_renderer import results
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.model import Network
-from bevel_tui.output import diagnosis as diagnosis_text
-from bevel_tui.output import short_summary, summary
-from bevel_tui.output.choose_renderer import results
-from bevel_tui.output.text_stream import TextStream
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot

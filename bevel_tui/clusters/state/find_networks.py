@@ -13,10 +13,10 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube import contexts
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.state.recorded_state import StoredHistory
-from bevel_tui.kube import contexts
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations

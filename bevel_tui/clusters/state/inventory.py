@@ -13,7 +13,6 @@ import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.plan.running.stored_records import (
     MATRIX,
     NETWORK_KEY,
@@ -23,6 +22,7 @@ from bevel_tui.plan.running.stored_records import (
     read_backup_time,
 )
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import HOME, NETWORK, RESTORED, network_labels, object_name
 from bevel_tui.records.objects import Object, get_mutable
 from bevel_tui.records.steps import ObjectRef

@@ -25,8 +25,8 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.inventory import ensure_home
-from bevel_tui.kube.client import ApiError
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, network_labels, object_name
 from bevel_tui.records.objects import Object, get_spec, parse_time

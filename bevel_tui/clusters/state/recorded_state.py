@@ -19,8 +19,8 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
-from bevel_tui.kube.client import ApiError
 from bevel_tui.network.history import Past, to_data
 from bevel_tui.plan.running import cluster_identities, fingerprints
 from bevel_tui.plan.running.stored_records import (

@@ -26,8 +26,8 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
     has_stopped_serving,
 )
 from bevel_tui.diagnosis.rules.flux import lacks_reason
-from bevel_tui.records.external_dns_annotations import announced
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import (
     Object,
     find_condition,

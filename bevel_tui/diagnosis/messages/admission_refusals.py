@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.quantities import number
+from bevel_tui.records.text.quantities import number
 
 
 class AdmissionRefusal(NamedTuple):

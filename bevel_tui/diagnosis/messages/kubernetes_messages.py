@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, has_unexplained_words
 from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 #: subjects of messages: scheduling, pulling an image, creating or starting a container, mounting, attaching, a pod's
 #: network, creating or resizing a volume, a load balancer, an eviction, a pod that its node rejected, a node that is

@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.diagnosis.object_fields import list_mounted_objects
 from bevel_tui.records.objects import get_spec
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 
 class Reporter(NamedTuple):

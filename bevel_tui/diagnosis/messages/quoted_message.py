@@ -8,8 +8,8 @@ from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Object, find_owner, get_name, get_namespace
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.text.shell import quoted
 
 
 class Remedy(NamedTuple):

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.records.argocd import MANAGER, application_of
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
+from bevel_tui.records.text.shell import quoted
 
 
 def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> Mapping[tuple[str, str], str]:

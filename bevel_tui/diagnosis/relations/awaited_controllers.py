@@ -208,7 +208,7 @@ def list_programs(snapshot: ClusterSnapshot, key: str) -> Iterator[AwaitedProgra
 
 
 def list_filters(snapshot: ClusterSnapshot, program: AwaitedProgram) -> list[str]:
-    """The arguments with which a program ignores objects (`watch.watched_kinds` keeps them)."""
+    """The arguments with which a program ignores objects (`operations.watch.watched_kinds` keeps them)."""
     workloads = (snapshot.find(*key.split("/")) or {} for key in program.workloads)
     return [argument for workload in workloads for argument in get_spec(workload).get("filters") or ()]
 

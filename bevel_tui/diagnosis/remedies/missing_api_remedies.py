@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.messages.admission_refusals import advise_limit_range
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.records.objects import get_name, get_namespace, get_spec
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 # ---------------------------------------------------------------- rights
 

@@ -9,7 +9,7 @@ from typing import Any
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 
 #: a path with at least two parts
 _PATH = re.compile(r"(?<![\w./:-])(?P<path>/[\w@.-]+(?:/[\w@.*-]+)+)")

@@ -17,8 +17,8 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import containers, events_about, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_ACCOUNT
-from bevel_tui.records.external_dns_annotations import announced
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, get_namespace, get_status
 from bevel_tui.records.snapshot import ClusterSnapshot
 

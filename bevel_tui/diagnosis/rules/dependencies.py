@@ -26,8 +26,8 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
 from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
-from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.gateways.routes import read_routes
 from bevel_tui.records.objects import (

@@ -40,8 +40,8 @@ from bevel_tui.records.objects import (
     get_status,
 )
 from bevel_tui.records.pods import RESOURCE_FIELDS
-from bevel_tui.records.quantities import number
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.text.quantities import number
 
 #: number of failures after which a container no longer counts as waiting for another object
 TRIES = 3

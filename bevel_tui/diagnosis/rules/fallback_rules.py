@@ -39,8 +39,8 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
-from bevel_tui.records.quantities import number
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.text.quantities import number
 
 #: codes of this module; `diagnose` drops their findings if others explain them
 CODES = frozenset({"EVENT", "CONDITION", "POD-STATE"})

@@ -23,8 +23,8 @@ from bevel_tui.diagnosis.object_fields import (
     last_seen,
     quote,
 )
-from bevel_tui.records.external_dns_annotations import advise_credentials
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
 from bevel_tui.records.objects import (
     Object,
     find_condition,
@@ -35,8 +35,8 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.text.shell import quoted
 
 #: seconds after which a node must have noticed a new object
 LAG = 10.0

@@ -1,7 +1,7 @@
 """Problems in the logs of running and ready ledger nodes that no field of the API shows: a missing leader, a full
 disk, or peers with other certificates or another genesis.
 
-Only lines of the last minutes are read (`watch.container_logs`), so that the problems are current. A problem is
+Only lines of the last minutes are read (`operations.watch.container_logs`), so that the problems are current. A problem is
 ignored if a later line shows that it has ended.
 """
 

@@ -23,8 +23,8 @@ from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_progra
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services
-from bevel_tui.records.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
 from bevel_tui.records.gateways.routes import advise_listener, describe_refusal, read_routes
 from bevel_tui.records.objects import (

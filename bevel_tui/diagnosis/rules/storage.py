@@ -23,8 +23,8 @@ from bevel_tui.records.objects import (
     get_spec,
     get_status,
 )
-from bevel_tui.records.quantities import number
 from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.text.quantities import number
 
 _DEFAULT = "storageclass.kubernetes.io/is-default-class"
 _NO_CLASS = ("no storage class is set", "storageclass.storage.k8s.io")

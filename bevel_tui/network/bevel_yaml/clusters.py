@@ -11,8 +11,8 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, Impo
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import MIRROR_PATTERN
 from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.text import spelling_suggestions
+from bevel_tui.records.text.shell import quoted
 
 #: placeholder for a missing Vault URL; the name can never resolve (RFC 6761)
 NO_VAULT = "https://vault.invalid:8200"

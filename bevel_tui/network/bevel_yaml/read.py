@@ -33,8 +33,8 @@ from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, printable
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.text import spelling_suggestions
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.strict_yaml_parser import split_lines
 
 _SETTING = re.compile(r"^-?\s*([A-Za-z_][A-Za-z0-9_]{1,30})\s*:(\s|$)")

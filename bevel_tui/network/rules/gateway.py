@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from bevel_tui.network.model import Network
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records import address_names
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
+from bevel_tui.records.text import address_names
 
 #: Kubernetes' default range of node ports
 NODE_PORTS = range(30000, 32768)

@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.pods import PUBLIC_REGISTRIES, RESOURCE_FIELDS, Pods, PodSettings, Resources, Role
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
-from bevel_tui.records.quantities import quantity
+from bevel_tui.records.text.quantities import quantity
 
 #: the names of refused values at any depth, and what to do instead
 _REFUSED_VALUES = {

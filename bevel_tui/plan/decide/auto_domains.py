@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Container, Iterable
 from ipaddress import IPv4Address
 
-from bevel_tui.kube.readiness import balancer_addresses
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
@@ -22,12 +21,13 @@ from bevel_tui.reachability.gateway_addresses import (
     describe_unpublishable,
     is_ip,
 )
-from bevel_tui.records import address_names
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.steps import (
     AddressStep,
     DnsStep,
 )
+from bevel_tui.records.text import address_names
 
 _OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset: clusters[].domain."
 

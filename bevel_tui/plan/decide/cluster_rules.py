@@ -20,10 +20,10 @@ from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import (
     Step,
 )
+from bevel_tui.records.text.shell import quoted
 
 NAMESAKE = "a cluster of another network with the same name"
 

@@ -8,16 +8,15 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection, Sequence
 
-from bevel_tui.kube.kinds import find_kind
-from bevel_tui.kube.readiness import is_being_deleted
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.past import list_other_pasts
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
-from bevel_tui.records import address_names
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.routes import read_routes
+from bevel_tui.records.kubernetes.kinds import find_kind
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.objects import (
     Object,
     get_annotations,
@@ -34,6 +33,7 @@ from bevel_tui.records.steps import (
     ReleaseStep,
     Step,
 )
+from bevel_tui.records.text import address_names
 
 _INGRESS = ("networking.k8s.io/v1", "Ingress")
 

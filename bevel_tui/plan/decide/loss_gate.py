@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 from enum import IntEnum
 from typing import Literal, get_args
 
-from bevel_tui.kube.permit import Permit, Verb
 from bevel_tui.records.effects import CHANNEL, CONTRACT, GENESIS, USER, Action, Effect, Fact, StateAction
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.permit import Permit, Verb
 
 #: the remedy for changes that only a new network could have
 IMPOSSIBLE = "Restore the previous values in the preset, or use the allowed values shown."

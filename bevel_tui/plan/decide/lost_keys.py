@@ -9,7 +9,6 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from bevel_tui.kube.readiness import is_being_deleted, judge_readiness
 from bevel_tui.network import membership
 from bevel_tui.network.change_rules import is_in_genesis
 from bevel_tui.network.history import Past
@@ -26,11 +25,11 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
+from bevel_tui.records.kubernetes.readiness import is_being_deleted, judge_readiness
 from bevel_tui.records.objects import (
     get_name,
     ref_of,
 )
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import (
     HandoffStep,
     KeysStep,
@@ -40,6 +39,7 @@ from bevel_tui.records.steps import (
     ReleaseStep,
     Step,
 )
+from bevel_tui.records.text.shell import quoted
 
 #: roles of nodes that other nodes do not know by their keys
 _REPLACEABLE = frozenset({"member", "peer"})

@@ -24,12 +24,12 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import (
     get_name,
 )
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.steps import (
     Endpoint,
     ReleaseStep,
     Step,
 )
+from bevel_tui.records.text.shell import quoted
 
 
 def list_new_ledgers(proposal: Proposal) -> list[Effect]:

@@ -28,12 +28,12 @@ from bevel_tui.records.objects import (
     get_status,
     ref_of,
 )
-from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import (
     ObjectRef,
     ReleaseStep,
     Step,
 )
+from bevel_tui.records.text.shell import kubectl, quoted
 
 #: `CheckResult.code` by the kind of a refused change; all others are losses
 _CODES = {

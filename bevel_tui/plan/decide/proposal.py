@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from bevel_tui.kube.permit import Permit
 from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
@@ -21,6 +20,7 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
+from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.steps import (
     AddressStep,
     ReleaseStep,

@@ -17,7 +17,7 @@ from bevel_tui.network.access_effects import is_within
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 #: origins of a gateway's releases, which networks share

@@ -25,10 +25,10 @@ from bevel_tui.records.objects import (
     Object,
     get_status,
 )
-from bevel_tui.records.quantities import number
 from bevel_tui.records.steps import (
     ReleaseStep,
 )
+from bevel_tui.records.text.quantities import number
 
 #: the part of a node for the network's requests; Kubernetes' own pods and the Jobs need the rest
 _USABLE = 0.6

@@ -10,7 +10,6 @@ import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from bevel_tui.kube.readiness import judge_readiness
 from bevel_tui.network.defaults import assume_running, resolve_defaults
 from bevel_tui.network.history import Past, of_data
 from bevel_tui.network.load import parse_stored
@@ -23,6 +22,7 @@ from bevel_tui.platforms.common.permanent_facts import Installed, Stage
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import (
     get_name,

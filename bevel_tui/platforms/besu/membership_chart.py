@@ -12,8 +12,8 @@ from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import TEMPORARY_FOLDER, TOOLS_IMAGE
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, describe_pods, job_container
-from bevel_tui.records.shell import read_script
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.shell import read_script
 
 CHART, VERSION = "besu-membership", "1.0.0"
 #: the data key of an announcement, and of the known nodes

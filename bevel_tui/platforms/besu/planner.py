@@ -7,15 +7,15 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
-from bevel_tui.platforms.besu import containers, keys, placeholder_charts, versions
+from bevel_tui.platforms.besu import containers, expected_objects, keys, versions
 from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, build_node_values
 from bevel_tui.platforms.besu.corrections import correct_node
+from bevel_tui.platforms.besu.expected_objects import BEHAVIOURS, VERSION
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.patches import table
-from bevel_tui.platforms.besu.placeholder_charts import BEHAVIOURS, VERSION
 from bevel_tui.platforms.besu.rule_steps import add_confirmations
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
@@ -49,7 +49,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
     if step.chart in monitoring.PROGRAMS:
         return monitoring.build_manifests(step)
-    return placeholder_charts.manifests(step)
+    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None, past: Past | None = None) -> tuple[Step, ...]:

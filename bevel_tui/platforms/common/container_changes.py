@@ -20,8 +20,8 @@ from bevel_tui.platforms.common.pod_policy import POD_POLICY, list_containers
 from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.shell import read_script
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
+from bevel_tui.records.text.shell import read_script
 
 CONTAINER_CHANGES = "container-changes"
 NO_DOWNLOADS = "no-downloads"

@@ -10,12 +10,12 @@ import re
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
 from contextlib import aclosing
 
-from bevel_tui.platforms.common.ledger_access import WATCH, LedgerAccess, NodeAccess
+from bevel_tui.platforms.common.access.ledger_access import WATCH, LedgerAccess, NodeAccess
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: shell functions: `follow_nodes` is the whole loop, for which a script defines `height_of NODE`, `number_of HASH`,
 #: `time_of NUMBER`, `print_block NUMBER` (fails if the node does not have it yet) and `greet NODE INDEX`. It says

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
+    from bevel_tui.platforms.common.access.contract_access import ContractAccess
+    from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description
     from bevel_tui.platforms.common.checks import Checks
-    from bevel_tui.platforms.common.contract_access import ContractAccess
     from bevel_tui.platforms.common.image_build import ImageBuild
-    from bevel_tui.platforms.common.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.log_pattern import LogPattern
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import PortMap
@@ -29,8 +29,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.preset_problem import PresetProblem
     from bevel_tui.records.steps import Endpoint, ReleaseStep, Step, StepNeed
 
-#: names of the modules; some are optional. Only the sandbox imports `simulation`, `simulated_services` and `faults`, for
-#: their `CONTAINERS`, `SERVICES` and `FAULTS`
+#: names of the modules; some are optional
 Part = Literal[
     "names",
     "rules",
@@ -40,8 +39,6 @@ Part = Literal[
     "members",
     "member_reader",
     "history",
-    "simulation",
-    "simulated_services",
     "early_starts",
     "keys",
     "connection",
@@ -50,7 +47,6 @@ Part = Literal[
     "certificates",
     "renewal",
     "log_patterns",
-    "faults",
     "adoption",
     "ledger_reader",
     "contracts",

@@ -6,7 +6,7 @@ import time
 from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name
 from bevel_tui.platforms.corda.network_map_documents import (
     find_documents,

@@ -13,7 +13,7 @@ from bevel_tui.platforms.corda.chart_parts import NMS_TLS
 from bevel_tui.platforms.corda.passwords import ADMIN_SAMPLE
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.pod_behaviour import describe_pods, job_container
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 CHART = "corda-notary-registration"
 CONTAINER = "register-notary"

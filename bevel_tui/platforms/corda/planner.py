@@ -15,16 +15,16 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
-from bevel_tui.platforms.corda import names, notary_registration, placeholder_charts
+from bevel_tui.platforms.corda import expected_objects, names, notary_registration
 from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS, part_name
-from bevel_tui.platforms.corda.passwords import ADMIN, RPC
-from bevel_tui.platforms.corda.placeholder_charts import HANDED
-from bevel_tui.platforms.corda.placeholder_node_chart import (
+from bevel_tui.platforms.corda.expected_node_objects import (
     NODE_INFO_CONTAINER,
     REGISTRATION_CHECKED,
     STORE_KEYS_CONTAINER,
 )
-from bevel_tui.platforms.corda.placeholder_pods import BEHAVIOURS
+from bevel_tui.platforms.corda.expected_objects import HANDED
+from bevel_tui.platforms.corda.expected_pods import BEHAVIOURS
+from bevel_tui.platforms.corda.passwords import ADMIN, RPC
 from bevel_tui.platforms.corda.release_builder import Ports
 from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner
 from bevel_tui.records.network import Network, Organization
@@ -55,7 +55,7 @@ PRIVATE_NODE_KEYS = ("nodekeystore.jks", "node.key", "sslkeystore.jks")
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return placeholder_charts.manifests(step)
+    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
@@ -68,7 +68,7 @@ class _Planner(CordaPlanner):
     behaviours = BEHAVIOURS
 
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        return placeholder_charts.manifests(step)
+        return expected_objects.manifests(step)
 
     def wants_maven(self, organization: Organization) -> bool:
         roles = names.roles(organization)

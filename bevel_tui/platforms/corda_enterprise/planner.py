@@ -24,9 +24,9 @@ from bevel_tui.platforms.corda.names import CENM_PORT
 from bevel_tui.platforms.corda.passwords import RPC, STORED_SAMPLES
 from bevel_tui.platforms.corda.release_builder import Ports
 from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner
-from bevel_tui.platforms.corda_enterprise import placeholder_charts
-from bevel_tui.platforms.corda_enterprise.placeholder_cenm_charts import CERTS, NOTARY_INFO
-from bevel_tui.platforms.corda_enterprise.placeholder_pods import BEHAVIOURS
+from bevel_tui.platforms.corda_enterprise import expected_objects
+from bevel_tui.platforms.corda_enterprise.expected_cenm_objects import CERTS, NOTARY_INFO
+from bevel_tui.platforms.corda_enterprise.expected_pods import BEHAVIOURS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
@@ -54,7 +54,7 @@ SERVICE_IMAGES = {
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return placeholder_charts.manifests(step)
+    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:
@@ -68,7 +68,7 @@ class _Planner(CordaPlanner):
     behaviours = BEHAVIOURS
 
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        return placeholder_charts.manifests(step)
+        return expected_objects.manifests(step)
 
     @property
     def settings(self) -> CordaEnterprise:

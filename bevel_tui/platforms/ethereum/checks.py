@@ -22,7 +22,7 @@ from bevel_tui.platforms.ethereum.node_figures import describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.platforms.ethereum.tessera_probe import tessera
+from bevel_tui.platforms.ethereum.tessera.tessera_probe import tessera
 from bevel_tui.platforms.ethereum.transaction import prove
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_agreement import compare_ledgers

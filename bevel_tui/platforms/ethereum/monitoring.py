@@ -18,8 +18,8 @@ from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
 from bevel_tui.platforms.common.organizations import founder, is_joining
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import longest_pause, quorum
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import THIRD_PARTY_PORT
 from bevel_tui.platforms.ethereum.names import ethereum_roles
-from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import THIRD_PARTY_PORT
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object

@@ -22,15 +22,15 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera
-from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, KEYS_ONCE, STOP_SIGNAL
-from bevel_tui.platforms.ethereum.patches import table
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE, ROUTE_TIMEOUT
-from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import (
+from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE, ROUTE_TIMEOUT
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_MODE,
     TESSERA_TABLES,
     THIRD_PARTY_PORT,
 )
+from bevel_tui.platforms.ethereum.names import choose_rpc_access, ethereum_roles, has_tessera
+from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, KEYS_ONCE, STOP_SIGNAL
+from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import (
     ADMINISTRATION_PORT,

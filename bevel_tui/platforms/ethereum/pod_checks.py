@@ -9,15 +9,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from bevel_tui.platforms.ethereum import tessera_peers_check
 from bevel_tui.platforms.ethereum.probes import NODE, PEERS, PEERS_REQUEST, is_majority, mesh
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER
-from bevel_tui.platforms.ethereum.tessera_peers_check import judge
+from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
+from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import judge
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostQuestion
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.shell import kubectl, quoted
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.shell import kubectl, quoted
 
 __all__ = ["compare", "judge", "may_heal", "questions"]
 

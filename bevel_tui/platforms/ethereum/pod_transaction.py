@@ -18,7 +18,7 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 ROLE = "ethereum-transaction"
 

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from bevel_tui.platforms.common.checks import ReachedNode
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import Account, Item, encode
-from bevel_tui.platforms.ethereum.tessera_peers_check import managers
+from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import managers
 from bevel_tui.platforms.ethereum.transaction import PAUSE, block_of, call_node
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, NodeInterface
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport

@@ -21,11 +21,11 @@ from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.platforms.ethereum.expected.expected_objects import HOOKS_IMAGE
+from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
 from bevel_tui.platforms.ethereum.history import most_validators, validators_of
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.patches import table
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import HOOKS_IMAGE
-from bevel_tui.platforms.ethereum.placeholders.placeholder_pods import VERSION
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from bevel_tui.platforms.common.log_pattern import LogPattern, ServerReason, log_pattern
-from bevel_tui.platforms.fabric.placeholders.pods import BEHIND
+from bevel_tui.platforms.fabric.expected.pods import BEHIND
 
 
 def _ca_answer(status: int, reason: str, remedy: str = "") -> ServerReason:

@@ -14,8 +14,8 @@ from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select_network
 from bevel_tui.platforms.common.monitoring.grafana_dashboard import CLUSTERS, Panel
 from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
+from bevel_tui.platforms.fabric.expected import manifests
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
-from bevel_tui.platforms.fabric.placeholders import manifests
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep

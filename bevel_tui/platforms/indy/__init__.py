@@ -17,7 +17,7 @@ def _derive_secret(name: str, secrets: Mapping[str, Mapping[str, bytes]]) -> Map
 
 
 def _list_job_images(network: object) -> tuple[str]:
-    from bevel_tui.platforms.indy.placeholder_charts import LEDGER_TXN
+    from bevel_tui.platforms.indy.expected_objects import LEDGER_TXN
 
     return (LEDGER_TXN,)
 
@@ -57,14 +57,11 @@ PLATFORM = Platform(
         "member_reader": "bevel_tui.platforms.indy.ledger_reader",
         "members": "bevel_tui.platforms.indy.members",
         "change_rules": "bevel_tui.platforms.indy.change_rules",
-        "simulation": "bevel_tui.platforms.indy.simulated.programs",
-        "simulated_services": "bevel_tui.platforms.indy.simulated.services",
         "connection": "bevel_tui.platforms.indy.connection",
         "planner": "bevel_tui.platforms.indy.planner",
         "changes": "bevel_tui.platforms.indy.network_changes",
         "history": "bevel_tui.platforms.indy.history",
         "log_patterns": "bevel_tui.platforms.indy.log_patterns",
-        "faults": "bevel_tui.platforms.indy.simulated.faults",
         "checks": "bevel_tui.platforms.indy.checks",
         "ledger_reader": "bevel_tui.platforms.indy.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.indy.bevel_yaml",

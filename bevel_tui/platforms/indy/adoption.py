@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.adoption_records import (
     as_planned,
     given_names,
 )
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS
+from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.settings import Indy
 
 #: empty, because nodes may run versions that a preset does not support

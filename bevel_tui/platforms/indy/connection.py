@@ -7,7 +7,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS
+from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint, ObjectRef
 

@@ -8,7 +8,7 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
 from bevel_tui.platforms.indy.node_addresses import CLIENTS

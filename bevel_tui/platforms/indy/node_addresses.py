@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import address_step_id, release_id
+from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.names import indy_roles
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ClusterFact, Endpoint, ObjectRef, Recorded
 

@@ -23,12 +23,12 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
-from bevel_tui.platforms.indy import placeholder_charts
+from bevel_tui.platforms.indy import expected_objects
+from bevel_tui.platforms.indy.expected_objects import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.indy.names import indy_roles, releases, trustee_of
 from bevel_tui.platforms.indy.node_addresses import Ports, StewardAddresses
 from bevel_tui.platforms.indy.patches import table
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
-from bevel_tui.platforms.indy.placeholder_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.indy.settings import Indy
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
@@ -78,7 +78,7 @@ PRIVATE_SECRETS = (
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return placeholder_charts.manifests(step)
+    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:

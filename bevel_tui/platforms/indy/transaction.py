@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import Mount, PodAnswer, PodCommand, PodRunner, nothing_sent
+from bevel_tui.platforms.indy.expected_objects import LEDGER_TXN
 from bevel_tui.platforms.indy.names import indy_roles
-from bevel_tui.platforms.indy.placeholder_charts import LEDGER_TXN
 from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization

@@ -6,8 +6,8 @@ without a public key to the list of peers. If it exists, the hook only reads the
 
 from __future__ import annotations
 
+from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.node_keys import make_node_keys
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS
 
 #: the value of `KeysStep.keys`
 KIND = "quorum-node"

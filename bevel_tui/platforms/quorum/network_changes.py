@@ -8,7 +8,7 @@ from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.step_ids import secret_id
 from bevel_tui.platforms.ethereum.validator_votes import ValidatorPlanner, plan_with_votes
 from bevel_tui.platforms.quorum import planner
-from bevel_tui.platforms.quorum.placeholder_charts import keys_name
+from bevel_tui.platforms.quorum.expected_objects import keys_name
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ObjectRef, Step
 

@@ -13,21 +13,21 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import is_joining, namespace_of
 from bevel_tui.platforms.common.step_ids import keys_id, namespace_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
+from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import QUORUM_KEYS
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile, Ports
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.platforms.quorum import placeholder_charts
-from bevel_tui.platforms.quorum.keys import KIND
-from bevel_tui.platforms.quorum.patches.table import GENESIS_ROWS, NODE_ROWS
-from bevel_tui.platforms.quorum.placeholder_charts import (
+from bevel_tui.platforms.quorum import expected_objects
+from bevel_tui.platforms.quorum.expected_objects import (
     BEHAVIOURS,
     GENESIS_FUNCTION,
     VERSION,
     keys_name,
 )
+from bevel_tui.platforms.quorum.keys import KIND
+from bevel_tui.platforms.quorum.patches.table import GENESIS_ROWS, NODE_ROWS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import KeysStep, ObjectRef, Produced, ReleaseStep, Step
@@ -66,7 +66,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
     if step.chart in monitoring.PROGRAMS:
         return monitoring.build_manifests(step)
-    return placeholder_charts.manifests(step)
+    return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:

@@ -8,7 +8,7 @@ from bevel_tui.platforms.common.admin_ports import find_admin_ports
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
 from bevel_tui.platforms.substrate import probes
-from bevel_tui.platforms.substrate.placeholder_charts import GENESIS, SUDO_KEY, SUDO_SECRET
+from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.problem import Problem

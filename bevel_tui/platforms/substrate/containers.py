@@ -12,8 +12,8 @@ from bevel_tui.platforms.common.container_changes import (
     ContainerChange,
     upgrade_containers,
 )
+from bevel_tui.platforms.substrate.expected_objects import IMAGE, INIT, MOUNTED_KEYS
 from bevel_tui.platforms.substrate.patches import table
-from bevel_tui.platforms.substrate.placeholder_charts import IMAGE, INIT, MOUNTED_KEYS
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
 

@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.substrate import names
-from bevel_tui.platforms.substrate.placeholder_charts import INIT
+from bevel_tui.platforms.substrate.expected_objects import INIT
 from bevel_tui.platforms.substrate.release_builder import PEER_ID, Parts
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ObjectValue, ReleaseStep, Step

@@ -7,7 +7,7 @@ import re
 from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.ledger_pods import (
     build_command,
     describe_query,

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 ROLE = "substrate-ledger"
 

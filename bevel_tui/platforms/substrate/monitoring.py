@@ -12,7 +12,7 @@ from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select, select_network
 from bevel_tui.platforms.common.monitoring.grafana_dashboard import CLUSTERS, Panel
 from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
-from bevel_tui.platforms.substrate import placeholder_charts
+from bevel_tui.platforms.substrate import expected_objects
 from bevel_tui.platforms.substrate.names import NODE_CHART, roles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import MutableObject, Object
@@ -37,7 +37,7 @@ def build_step(network: Network, organization: Organization, planned: Sequence[R
     if network.monitoring is None:
         return None
     nodes = [step for step in planned if step.chart == NODE_CHART]
-    rendered = {step.id: placeholder_charts.manifests(step) for step in nodes}
+    rendered = {step.id: expected_objects.manifests(step) for step in nodes}
     targets = monitoring_chart.find_targets(network, organization, nodes, PORTS, rendered)
     with_validators = [member for member in network.organizations if roles(member).validators]
     # a Prometheus can only count the validators of its own cluster

@@ -20,10 +20,10 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.names_and_ports import p2p_ports
-from bevel_tui.platforms.substrate import monitoring, names, placeholder_charts
+from bevel_tui.platforms.substrate import expected_objects, monitoring, names
+from bevel_tui.platforms.substrate.expected_objects import GENESIS, IMAGE, KEYS_KEY, SUDO_KEY, keys_secret
+from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.substrate.ipfs import IpfsNodes
-from bevel_tui.platforms.substrate.placeholder_charts import GENESIS, IMAGE, KEYS_KEY, SUDO_KEY, keys_secret
-from bevel_tui.platforms.substrate.placeholder_pods import BEHAVIOURS
 from bevel_tui.platforms.substrate.release_builder import ACCOUNT, PEER_ID, Parts, Ports
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
@@ -40,7 +40,7 @@ BOOT_NODE = "substrate-boot-node"
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
-    return monitoring.build_manifests(step) if step.chart == monitoring.CHART else placeholder_charts.manifests(step)
+    return monitoring.build_manifests(step) if step.chart == monitoring.CHART else expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None) -> tuple[Step, ...]:

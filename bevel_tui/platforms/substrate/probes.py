@@ -17,8 +17,8 @@ from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, HostQuestion
 from bevel_tui.records.checks import CheckResult, CheckStatus
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.shell import kubectl
 
 HEALTH, FINALITY = "ledger-health", "ledger-finality"
 #: seconds without a new finalized block after which a chain counts as halted; even an idle chain creates blocks every

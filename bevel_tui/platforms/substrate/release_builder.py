@@ -13,9 +13,9 @@ from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.substrate import names
 from bevel_tui.platforms.substrate.containers import supply_programs
+from bevel_tui.platforms.substrate.expected_objects import INIT, manifests
+from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.substrate.patches import table
-from bevel_tui.platforms.substrate.placeholder_charts import INIT, manifests
-from bevel_tui.platforms.substrate.placeholder_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.substrate.settings import Substrate
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.patches import select_patches

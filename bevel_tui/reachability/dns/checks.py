@@ -18,10 +18,10 @@ from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.zones import ZoneFacts
 from bevel_tui.reachability.dns_records import leads_there, normalize_address
 from bevel_tui.reachability.remedies import Remedies
-from bevel_tui.records import address_names
 from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text import address_names
 
 ONLY_INSIDE = "dns-only-inside"
 ONLY_INSIDE_REMEDY = "The nodes need nothing more. To use the ledger from this machine, connect it to the clusters' network and use its resolver."

@@ -14,8 +14,8 @@ from bevel_tui.reachability.dns.answers import Answer, Lookup
 from bevel_tui.reachability.dns_records import is_ip, leads_there, normalize_address
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.remedies import Remedies
-from bevel_tui.records import address_names
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.text import address_names
 
 #: https://www.cloudflare.com/ips/
 _CLOUDFLARE = tuple(

@@ -14,7 +14,7 @@ from typing import Any
 
 from bevel_tui.reachability.check_kind import CheckKind, CheckOutcome, Failure
 from bevel_tui.reachability.dns import external_dns_log
-from bevel_tui.records.external_dns_annotations import (
+from bevel_tui.records.gateways.external_dns_annotations import (
     ANNOTATIONS,
     CREDENTIAL_KEYS,
     NEW_PREFIX,
@@ -22,7 +22,7 @@ from bevel_tui.records.external_dns_annotations import (
     advise_credentials,
 )
 from bevel_tui.records.objects import Object, get_status
-from bevel_tui.records.shell import kubectl
+from bevel_tui.records.text.shell import kubectl
 
 CHECK = "external-dns"
 

@@ -16,8 +16,8 @@ from bevel_tui.reachability.dns.zone_changes import NameContent, is_done, list_c
 from bevel_tui.reachability.dns_records import zone_line
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
-from bevel_tui.records.external_dns_annotations import ANNOTATIONS
-from bevel_tui.records.shell import kubectl, quoted
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.text.shell import kubectl, quoted
 
 Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform"]
 FORMS: tuple[Form, ...] = get_args(Form)

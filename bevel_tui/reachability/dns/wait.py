@@ -19,8 +19,8 @@ from bevel_tui.reachability.dns.explain_wrong_answers import PROXY_ADVICE, is_pr
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns_records import is_ip, leads_there, records, zone_lines
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
-from bevel_tui.records import address_names
 from bevel_tui.records.events import DnsChange, DnsRecord
+from bevel_tui.records.text import address_names
 
 Mode = Literal["manual", "external-dns", "rfc2136", "skip"]
 

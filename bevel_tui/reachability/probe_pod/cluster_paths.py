@@ -15,10 +15,10 @@ from typing import Literal
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog, Try
-from bevel_tui.records import address_names
 from bevel_tui.records.checks import CheckResult, CheckStatus, split_target
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text import address_names
+from bevel_tui.records.text.shell import kubectl
 
 PATH, POD = "cluster-path", "cluster-pod"
 

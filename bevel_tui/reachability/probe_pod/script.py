@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal, get_args
 
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: the prefix of the script's lines; other lines of the log are ignored
 MARK = "bevel-tui-probe/1"

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, TIMED_OUT, HostQuestion, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.shell import kubectl
 
 _WORDS = {
     "refused": "the connection is refused",

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from aiohttp import web
 
-from bevel_tui.kube import port_forward
+from bevel_tui.clusters.kube import port_forward
 from bevel_tui.records.objects import get_spec, get_status
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of

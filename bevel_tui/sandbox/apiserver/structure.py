@@ -11,7 +11,7 @@ import json
 import re
 from typing import Any, NamedTuple
 
-from bevel_tui.records.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
+from bevel_tui.records.text.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from decimal import Decimal
 
 from bevel_tui.records.objects import MutableObject, get_status
-from bevel_tui.records.quantities import quantity
+from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store

@@ -8,7 +8,7 @@ from __future__ import annotations
 import fnmatch
 from collections.abc import Mapping
 
-from bevel_tui.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 

@@ -11,7 +11,7 @@ import logging
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, TypeVar
 
-from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import MutableObject, Object, get_status
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.watch_cache import AWAY, WatchCache, object_ref

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import Any
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
 from bevel_tui.sandbox.clock import Clock, moment, timestamp

@@ -7,9 +7,9 @@ import contextlib
 from collections.abc import Mapping
 from decimal import Decimal
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import Object, get_labels, get_name, get_status
-from bevel_tui.records.quantities import quantity
+from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.clock import moment, timestamp
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.jobs import build_conditions, phase

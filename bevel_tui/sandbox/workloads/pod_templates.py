@@ -9,7 +9,7 @@ import secrets
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, get_metadata
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, controlled_by, owner_reference
 from bevel_tui.sandbox.workloads.pod_requirements import missing_account

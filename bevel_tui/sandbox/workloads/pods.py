@@ -9,7 +9,7 @@ import asyncio
 import logging
 from typing import Any
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, get_status
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.containers import ContainerRun

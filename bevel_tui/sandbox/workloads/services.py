@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from bevel_tui.records import address_names
 from bevel_tui.records.objects import MutableObject, Object, get_labels, get_status
+from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference

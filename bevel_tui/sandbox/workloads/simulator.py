@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from aiohttp import web
 
-from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.logs import LogStore, send_log
 from bevel_tui.sandbox.server_certificates import CertificateAuthority

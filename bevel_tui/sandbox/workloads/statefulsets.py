@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import copy
 
-from bevel_tui.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, get_labels, get_status
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, Object, get_annotations, get_status
-from bevel_tui.records.quantities import quantity
+from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter

@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from typing import TypeVar
 
-from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject, Object, get_spec, get_status
 from bevel_tui.records.steps import ObjectRef

@@ -16,7 +16,7 @@ from textual.content import Content
 from textual.widgets import DataTable, Static
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.text_files import replace_file
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
@@ -27,7 +27,7 @@ from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
-    from bevel_tui.adopt.releases_to_networks import Adopted, RunningNetwork
+    from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
 
 _READING = "Reading the clusters. This takes a few seconds."
 _NOTHING = (
@@ -71,7 +71,7 @@ class AdoptionScreen(BaseScreen):
         self.run_worker(self._find_networks(), name="networks", group="read", exclusive=True)
 
     async def _find_networks(self) -> None:
-        from bevel_tui.adopt.releases_to_networks import NoNetworkError
+        from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError
 
         try:
             networks = await self._tools.find()
@@ -172,7 +172,7 @@ class AdoptedScreen(BaseScreen):
         self.app.push_screen(FileDialog("Save the preset", path, saving=True, own=self._saved), self._save_preset)
 
     def _save_preset(self, path: Path | None) -> None:
-        from bevel_tui.adopt.preset_text import preset_text
+        from bevel_tui.operations.adopt.preset_text import preset_text
 
         if path is None:
             return
@@ -195,7 +195,7 @@ class AdoptedScreen(BaseScreen):
 
 
 def _open_questions(adopted: Adopted) -> Content:
-    from bevel_tui.adopt.preset_text import describe_managers
+    from bevel_tui.operations.adopt.preset_text import describe_managers
 
     parts = [Content.assemble((f"{clean(path)}\n", "bold"), clean(sentence)) for path, sentence in adopted.unknown]
     parts += [Content(clean(sentence)) for sentence in describe_managers(adopted)]

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Literal, cast
 from textual.app import App, SuspendNotSupported
 from textual.binding import Binding, BindingType
 
-from bevel_tui.records.shell import kubectl
+from bevel_tui.records.text.shell import kubectl
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import Retry, extend_run
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource

@@ -18,9 +18,9 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
+from bevel_tui.views.deployment.release_tree import ObjectRow, ReleaseRow, releases
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import OverviewPlace, belongs
-from bevel_tui.views.release_tree import ObjectRow, ReleaseRow, releases
 from bevel_tui.views.state_labels import clean, glyph, style, word
 
 _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet", "Job", "Pod")

@@ -24,8 +24,8 @@ from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.shell import quoted
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
 from bevel_tui.views.dashboard_changes import ChangeEntry, changes

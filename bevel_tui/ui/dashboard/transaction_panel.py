@@ -13,7 +13,7 @@ from bevel_tui.api import contracts
 from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.widgets.dialog import show_error
 from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog

@@ -15,13 +15,13 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.views.checks import ledger, ordered
+from bevel_tui.views.deployment.run_drawing import describe_reachability
+from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.host_table import draw_answer, draw_paths
 from bevel_tui.views.problems import draw_problem, from_run
 from bevel_tui.views.reachability import draw_connection_help
-from bevel_tui.views.run_drawing import describe_reachability
-from bevel_tui.views.run_panels import ledger_line
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap

@@ -25,15 +25,15 @@ from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, ask_minutes
 from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
-from bevel_tui.views import run_panels
+from bevel_tui.views.deployment import run_panels
+from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_outline import list_activity
+from bevel_tui.views.deployment.run_problems import list_run_problems
+from bevel_tui.views.deployment.run_progress import draw_progress
+from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.problems import format_problem, from_error
-from bevel_tui.views.run_drawing import describe_run
-from bevel_tui.views.run_outline import list_activity
 from bevel_tui.views.run_parts import BAD, StepView
-from bevel_tui.views.run_problems import list_run_problems
-from bevel_tui.views.run_progress import draw_progress
-from bevel_tui.views.run_topics import name_place
 from bevel_tui.views.state_labels import Line, clean, join_words
 from bevel_tui.views.text_width import Canvas
 

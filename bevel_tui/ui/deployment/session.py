@@ -21,9 +21,9 @@ from typing import TYPE_CHECKING, Any
 from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, RunFinished, RunOutcome
+from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
-from bevel_tui.views.preparation import Preparation
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:

@@ -21,9 +21,9 @@ from textual.widget import Widget
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
+from bevel_tui.network.wizard.labels import Label
 from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions, draw_radio
-from bevel_tui.wizard.labels import Label
 
 
 class Choice(Widget, can_focus=True):

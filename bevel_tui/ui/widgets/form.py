@@ -1,6 +1,6 @@
 """A form made from field declarations: a label, a control, and errors below it while the user types.
 
-The declarations come from the Network's models (`wizard.fields`). Answers go directly into the draft. If a proposal
+The declarations come from the Network's models (`network.wizard.fields`). Answers go directly into the draft. If a proposal
 depends on another answer, the field follows it until the user gives an answer of their own.
 """
 
@@ -19,14 +19,14 @@ from textual.message import Message
 from textual.widget import Widget
 from textual.widgets import Input, Static
 
+from bevel_tui.network.wizard.answers import Draft, Judgement
+from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.views.state_labels import glyph, style
-from bevel_tui.wizard.answers import Draft, Judgement
-from bevel_tui.wizard.fields import Field
-from bevel_tui.wizard.questions import FieldGroup
 
 #: cells for a label and for a text field, as in wizard.tcss
 _LABEL_WIDTH, _INPUT_WIDTH = 28, 44

@@ -8,9 +8,9 @@ from collections.abc import Iterable
 from rich.text import Text
 from textual.content import Content
 
+from bevel_tui.network.wizard.choices import name_gateway
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.widgets.facts import FactList
-from bevel_tui.wizard.choices import name_gateway
 
 _STATES = {
     "waiting": "· pending",

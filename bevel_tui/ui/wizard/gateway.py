@@ -7,6 +7,9 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 
 from bevel_tui import api
+from bevel_tui.network.wizard import choices
+from bevel_tui.network.wizard.answers import SWITCH
+from bevel_tui.network.wizard.fields import field
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
@@ -15,9 +18,6 @@ from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.plan_summary import list_firewall_tasks
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.wizard import choices
-from bevel_tui.wizard.answers import SWITCH
-from bevel_tui.wizard.fields import field
 
 _TYPE: YamlPath = ("gateway", "type")
 _EDITION: YamlPath = ("gateway", "edition")

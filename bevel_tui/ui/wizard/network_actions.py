@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING, Any, cast
 from bevel_tui import api
 from bevel_tui.api import backup_files
 from bevel_tui.api.inventory import read_deployed
+from bevel_tui.network.wizard import tables
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.widgets.choice import ChoiceList
@@ -26,13 +27,12 @@ from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.renewal import describe_renewal, list_next_steps
 from bevel_tui.views.state_labels import few, plural
-from bevel_tui.wizard import tables
 
 if TYPE_CHECKING:
     from textual.app import App
 
-    from bevel_tui.backup.encrypted_backup_file import Backup
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.backup.encrypted_backup_file import Backup
     from bevel_tui.records.renewal import Renewal
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.wizard.session import Setup

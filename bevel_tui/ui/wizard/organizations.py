@@ -11,6 +11,10 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import DataTable, Static
 
+from bevel_tui.network.wizard import questions, tables
+from bevel_tui.network.wizard.answers import place
+from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.tables import ORGANIZATIONS, ListTable
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.choice import ChoiceList
@@ -20,10 +24,6 @@ from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.wizard import questions, tables
-from bevel_tui.wizard.answers import place
-from bevel_tui.wizard.fields import Field
-from bevel_tui.wizard.tables import ORGANIZATIONS, ListTable
 
 _HELP = (
     "The first organization founds the ledger. Enter edits the selected row.\n\n"

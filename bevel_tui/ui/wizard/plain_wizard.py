@@ -18,19 +18,19 @@ from pathlib import Path
 from typing import Any, Literal, Protocol
 
 from bevel_tui import api
+from bevel_tui.network.wizard import choices as platforms
+from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard.answers import Judgement, place
+from bevel_tui.network.wizard.choices import WAYS
+from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.labels import join_names
+from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.state_labels import clean, plural
-from bevel_tui.wizard import choices as platforms
-from bevel_tui.wizard import questions
-from bevel_tui.wizard.answers import Judgement, place
-from bevel_tui.wizard.choices import WAYS
-from bevel_tui.wizard.fields import Field
-from bevel_tui.wizard.labels import join_names
-from bevel_tui.wizard.summary import summarize_section
 
 #: a choice: value, label, and the reason why it is not possible (None: it is)
 Choice = tuple[str, str, str | None]

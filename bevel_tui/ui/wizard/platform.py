@@ -8,6 +8,8 @@ from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import OptionList, Static
 
+from bevel_tui.network.wizard import choices
+from bevel_tui.network.wizard.summary import judge_version
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
@@ -16,8 +18,6 @@ from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.options import RadioList
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.wizard import choices
-from bevel_tui.wizard.summary import judge_version
 
 _TYPE: YamlPath = ("platform", "type")
 _HELP = "Click a ledger, or choose it with Up and Down. Enter goes to its settings."

@@ -20,6 +20,9 @@ from textual.widgets.option_list import Option
 from bevel_tui import api
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
+from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard.answers import Judgement, place
+from bevel_tui.network.wizard.summary import judge_version, summarize_section
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
@@ -41,9 +44,6 @@ from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.review_changes import PresetComparison, draw_comparison
 from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
-from bevel_tui.wizard import questions
-from bevel_tui.wizard.answers import Judgement, place
-from bevel_tui.wizard.summary import judge_version, summarize_section
 
 #: width in cells from which a preset is shown with comments
 _COMMENTED = 120

@@ -9,13 +9,13 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui import api
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.fields import Field
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.wizard.answers import Draft
-from bevel_tui.wizard.fields import Field
 
 
 class ServicesScreen(StepScreen):

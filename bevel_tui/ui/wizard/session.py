@@ -7,14 +7,14 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.survey import SurveyRow
     from bevel_tui.ui.wizard.preset_file import PresetFile
-    from bevel_tui.wizard.answers import Draft
 
 
 class SimulatedClusters(Protocol):
@@ -74,7 +74,7 @@ class Setup:
     def draft(self) -> Draft:
         """The answers. Created on first use, because the models load slowly."""
         if self._draft is None:
-            from bevel_tui.wizard.answers import Draft
+            from bevel_tui.network.wizard.answers import Draft
 
             self._draft = Draft()
         return self._draft
@@ -224,7 +224,7 @@ class Setup:
     def aim(self, network: Network) -> Network:
         """The network as it is deployed from here: simulated and local clusters have a kubeconfig of their own."""
         if network.vault is None and self._are_planned([cluster.context for cluster in network.clusters]):
-            from bevel_tui.local.preset import use_local_clusters
+            from bevel_tui.clusters.local.preset import use_local_clusters
 
             return use_local_clusters(network)
         if self.simulated is None:

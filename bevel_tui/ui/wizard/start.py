@@ -21,8 +21,9 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
+from bevel_tui.network.wizard.choices import WAYS, Way
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.network_keys import VERBS
@@ -31,11 +32,10 @@ from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.options import DescribedOptions
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.state_labels import clean, glyph, style
-from bevel_tui.wizard.choices import WAYS, Way
 
 if TYPE_CHECKING:
-    from bevel_tui.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.network.model import Network
+    from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.ui.deployment.run_host import RunHost
     from bevel_tui.ui.widgets.lines import LinesWidget
     from bevel_tui.views.network_list import NetworkSummary
@@ -482,7 +482,7 @@ class StartScreen(BaseScreen):
     async def _find_running(self) -> None:
         """Find the networks that others deployed, and open the preset of one."""
         from bevel_tui import api
-        from bevel_tui.adopt.releases_to_networks import NoNetworkError
+        from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError
         from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
 
         try:

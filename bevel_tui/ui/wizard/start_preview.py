@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from bevel_tui.network.wizard.choices import WAYS, Way
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
 from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
-from bevel_tui.wizard.choices import WAYS, Way
 
 if TYPE_CHECKING:
     from bevel_tui.views.network_list import NetworkSummary

@@ -15,6 +15,8 @@ from textual.content import Content
 from textual.widget import Widget
 from textual.widgets import Static
 
+from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.base import BaseScreen
@@ -25,8 +27,6 @@ from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import BESIDE_FROM, Preview
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.network_drawings import describe_draft
-from bevel_tui.wizard import questions
-from bevel_tui.wizard.answers import Draft
 
 
 class Steps(Widget):

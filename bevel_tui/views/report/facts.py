@@ -9,12 +9,12 @@ from typing import Any
 from bevel_tui import __version__
 from bevel_tui.records.checks import CATEGORIES
 from bevel_tui.views.checks import ledger
+from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.host_table import draw_answer, draw_table, list_check_problems
-from bevel_tui.views.run_drawing import describe_run
 from bevel_tui.views.run_parts import BAD, StepView
-from bevel_tui.views.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
-from tests.cluster.planes import die_with_parent
+from tests.control_plane.planes import die_with_parent
 from tests.reachability.realdns import free_port
 
 

@@ -20,16 +20,16 @@ import yaml
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.deploy.dns.external_dns import check_external_dns
-from bevel_tui.deploy.entry_points import deploy, destroy
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.dns.external_dns import check_external_dns
+from bevel_tui.operations.deploy.entry_points import deploy, destroy
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.reachability.dns.external_dns import find_controllers, owner_of
 from bevel_tui.reachability.dns.resolver import Resolver, Server
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.records.external_dns_annotations import OLD_ANNOTATION
+from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import AddressStep, ReleaseStep
 from tests.gateways.external_dns import binary, kubelet
 from tests.parts import up_to

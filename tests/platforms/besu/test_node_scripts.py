@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bevel_tui.platforms.besu import allowlist
-from bevel_tui.platforms.ethereum.simulated.programs import NodeKey, extra_data, key_of, new_key
+from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, new_key
 
 pytestmark = pytest.mark.skipif(shutil.which("node") is None, reason="needs Node.js")
 

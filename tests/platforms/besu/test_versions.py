@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.clusters.survey.doctor import check_defaults
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
@@ -18,7 +19,6 @@ from bevel_tui.platforms.common.versions import version_facts
 from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.survey.doctor import check_defaults
 from tests.platforms.networks import besu
 
 ADDRESS = "0x" + "A1" * 20

@@ -16,8 +16,8 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     recover_istanbul_signer,
 )
 from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
-from bevel_tui.platforms.ethereum.simulated.programs import extra_data, new_key
-from bevel_tui.platforms.ethereum.simulated.transactions import describe_header, seal_with_istanbul
+from bevel_tui.sandbox.ledgers.ethereum.programs import extra_data, new_key
+from bevel_tui.sandbox.ledgers.ethereum.transactions import describe_header, seal_with_istanbul
 
 BLOCK = json.loads((Path(__file__).parent / "goerli_block.json").read_text())
 #: the example for eth_getTransactionByHash in the documentation of Ethereum's JSON-RPC

@@ -10,7 +10,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import NodeAccess
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.ledger_pods import make_height
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight

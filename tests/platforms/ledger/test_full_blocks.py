@@ -13,7 +13,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.ledger import ledger_reader, ledger_requests
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target

@@ -1,4 +1,7 @@
-"""Pebble: a ledger that nobody has, to show all that a platform needs: this folder and its name in the registry."""
+"""Pebble: a ledger that nobody has, to show all that a platform needs: this folder and its name in the registry.
+
+The folder `simulated` becomes `sandbox/ledgers/pebble`.
+"""
 
 from __future__ import annotations
 
@@ -21,8 +24,6 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.pebble.names",
         "rules": "bevel_tui.platforms.pebble.rules",
         "planner": "bevel_tui.platforms.pebble.planner",
-        "simulation": "bevel_tui.platforms.pebble.simulated.programs",
-        "simulated_services": "bevel_tui.platforms.pebble.simulated.services",
         "checks": "bevel_tui.platforms.pebble.checks",
     },
 )

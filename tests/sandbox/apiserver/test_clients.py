@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster
 

@@ -14,7 +14,7 @@ from textual.screen import Screen
 from textual.widgets import ContentSwitcher, Log, Static, Tree
 
 from bevel_tui import api
-from bevel_tui.output import diagnosis
+from bevel_tui.cli.output import diagnosis
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
@@ -35,7 +35,7 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views.run_panels import problem
+from bevel_tui.views.deployment.run_panels import problem
 from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible

@@ -29,7 +29,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
 )
 from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
 from bevel_tui.records.patches import define_patch
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 _KEY_TOOL = re.compile(
     r"^( *)FOLDER_PATH=\$\(quorum-genesis-tool (?:.*\\\n)+.*\n(?:.*\n){0,2}?.*nodekey\.pub > /tmp/enode\n", re.MULTILINE

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from bevel_tui.platforms.besu import allowlist, containers, genesis, versions
 from bevel_tui.platforms.ethereum import patch_names
+from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE
 from bevel_tui.platforms.ethereum.patches.table import FOUNDER, HOLDS_TLS, INTERNAL, PLACEMENT, SHARED_ROWS
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE
 from bevel_tui.records.patches import Row
 
 ALLOWLIST, CURRENT_DEFAULTS, ADDITIONS = "allowlist", "current defaults", "additions to the genesis"

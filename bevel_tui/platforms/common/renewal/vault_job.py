@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: the value of the Job's role label
 ROLE_VAULT = "vault-certificates"

@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.restricted_job import SCRATCH, read_reports, restricted_job
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: the value of the Job's label for its purpose
 ROLE_SHOWN = "shown-certificate"

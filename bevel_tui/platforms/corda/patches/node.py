@@ -10,7 +10,7 @@ from bevel_tui.platforms.corda.chart_parts import (
     ADVERTISED_PORT,
     PASSWORD_VARIABLES,
 )
-from bevel_tui.platforms.corda.placeholder_node_chart import (
+from bevel_tui.platforms.corda.expected_node_objects import (
     NODE_INFO_CONTAINER,
     REGISTRATION_CHECKED,
     STORE_KEYS_CONTAINER,
@@ -18,7 +18,7 @@ from bevel_tui.platforms.corda.placeholder_node_chart import (
 )
 from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates
 from bevel_tui.records.patches import define_patch
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: Inserted before the hook's first request: a Secret that an earlier run created without the network map is useless.
 _MADE_WITHOUT_MAP = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.pod_policy import NO_TRACING
 from bevel_tui.platforms.corda import chart_parts
-from bevel_tui.platforms.corda.placeholder_node_chart import REGISTRATION_CHECKED, TOKENLESS_LOGS
+from bevel_tui.platforms.corda.expected_node_objects import REGISTRATION_CHECKED, TOKENLESS_LOGS
 from bevel_tui.records.patches import Row
 
 CLOSED, EXPOSED, OWN_REGISTRY = "closed", "exposed", "own registry"

@@ -12,13 +12,13 @@ import secrets
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.shell import kubectl
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.shell import kubectl
 
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount

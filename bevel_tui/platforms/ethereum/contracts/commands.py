@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.ethereum.contracts import accounts
 from bevel_tui.platforms.ethereum.contracts.artifacts import normalize_name, read_artifact
@@ -39,7 +39,7 @@ from bevel_tui.records.contracts import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.shell import quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 if TYPE_CHECKING:

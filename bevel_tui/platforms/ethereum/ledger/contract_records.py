@@ -10,7 +10,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.ethereum.ledger.abi import Abi, Entry
 from bevel_tui.records.errors import BevelError

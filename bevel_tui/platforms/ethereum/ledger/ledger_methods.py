@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import cache
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
 from bevel_tui.platforms.ethereum.ledger.abi import (
     Abi,
     Entry,

@@ -9,7 +9,7 @@ from contextlib import aclosing
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess
 from bevel_tui.platforms.common.ledger_pods import (
     build_command,
     describe_query,
@@ -23,7 +23,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_requests import BATCH
 from bevel_tui.platforms.ethereum.ledger.ledger_script import ROLE
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: an address in a block or a receipt that may be a contract
 _CONTRACT = re.compile(r'"(?:to|contractAddress)": ?"(0x[0-9a-fA-F]{40})"')

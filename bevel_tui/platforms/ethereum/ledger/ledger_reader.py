@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess, find_first_block
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess, find_first_block
 from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
     list_contract_addresses,
     parse_quantity,

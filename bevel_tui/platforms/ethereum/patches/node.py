@@ -6,15 +6,15 @@ import re
 from itertools import pairwise
 from textwrap import indent
 
-from bevel_tui.platforms.ethereum.patch_names import (
-    DROP_WS_MAPPING,
-    STOP_SIGNAL,
-)
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import (
+from bevel_tui.platforms.ethereum.expected.expected_objects import (
     ENTER_PEERS,
     PEERS_AT_ONCE,
     ROUTE_TIMEOUT,
     ROUTE_TIMEOUT_MS,
+)
+from bevel_tui.platforms.ethereum.patch_names import (
+    DROP_WS_MAPPING,
+    STOP_SIGNAL,
 )
 from bevel_tui.records.chart_files import (
     Tree,

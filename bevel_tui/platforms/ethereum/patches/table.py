@@ -8,7 +8,7 @@ from __future__ import annotations
 from bevel_tui.platforms.common.pod_policy import NO_TRACING
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import ROUTE_TIMEOUT
+from bevel_tui.platforms.ethereum.expected.expected_objects import ROUTE_TIMEOUT
 from bevel_tui.records.patches import Row
 
 # traits of a node's release. One node of a namespace holds the certificate of its transaction managers

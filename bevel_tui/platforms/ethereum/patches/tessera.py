@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 
 from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import MEMBER_NUMBERS
 from bevel_tui.platforms.ethereum.patch_names import (
     CERTIFICATE_NAMES,
     STOP_SIGNAL,
 )
-from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import MEMBER_NUMBERS
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
 

@@ -6,7 +6,7 @@ it verifies that the update adds or removes one member or one consenter, or sets
 
 from __future__ import annotations
 
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 
 def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "member") -> str:

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
 from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway
 from bevel_tui.platforms.fabric.contracts.messages import Proposal

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.platforms.common.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.gateway import (
     ADMINISTRATOR,
     PEER_PORT,
@@ -25,7 +25,7 @@ from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.contracts import ClientIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.shell import kubectl
+from bevel_tui.records.text.shell import kubectl
 
 _PACKAGES = "@hyperledger/fabric-gateway@1 @hyperledger/fabric-protos@0.3 @grpc/grpc-js@1"
 RUN_CLIENT = f"npm install --prefix . {_PACKAGES} && node client.mjs"

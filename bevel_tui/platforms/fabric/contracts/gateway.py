@@ -13,8 +13,8 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
 
-from bevel_tui.platforms.common.contract_access import ContractAccess
-from bevel_tui.platforms.common.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.fabric.chart_facts import fullname
 from bevel_tui.platforms.fabric.contracts import messages
 from bevel_tui.platforms.fabric.contracts.messages import Endorsed, Proposal, Signer

@@ -24,7 +24,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, project_secret, read_reports
-from bevel_tui.records.shell import quoted, read_script
+from bevel_tui.records.text.shell import quoted, read_script
 
 if TYPE_CHECKING:
     from cryptography import x509

@@ -22,7 +22,7 @@ from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, read_reports
-from bevel_tui.records.shell import kubectl, read_script
+from bevel_tui.records.text.shell import kubectl, read_script
 
 ROLE = "fabric-transaction"
 #: seconds within which every endorsing peer must have the transaction

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Iterator
 from dataclasses import dataclass
 
-from bevel_tui.platforms.common.ledger_access import LedgerAccess, NodeAccess
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess
 from bevel_tui.platforms.fabric.health.channel_agreement import read_consenters, read_heights
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView

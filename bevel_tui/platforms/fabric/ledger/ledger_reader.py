@@ -9,7 +9,7 @@ from contextlib import aclosing
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.ledger_access import WATCH, LedgerAccess, PodUnavailable
+from bevel_tui.platforms.common.access.ledger_access import WATCH, LedgerAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
 from bevel_tui.platforms.fabric.ledger.ledger_heights import OPERATIONS, FabricNode, Heights, follow_node, list_nodes

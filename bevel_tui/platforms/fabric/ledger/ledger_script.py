@@ -18,7 +18,7 @@ from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
 from bevel_tui.records.restricted_job import JobVolume
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 ROLE = "fabric-ledger"
 #: transactions in one line, which then has less than 16 KiB: container runtimes split longer ones

@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.patch_names import (
 )
 from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 _CA_SCRIPT_NAMES = ("set_passwords.sh", "revoke.sh")
 _CA_SCRIPTS_MOUNT = f"- {{name: ca-scripts, mountPath: {CA_SCRIPTS_PATH}}}"

@@ -18,7 +18,7 @@ from bevel_tui.platforms.fabric.patch_names import (
 )
 from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 
 @define_patch(PROXY_NAME, "fabric-orderernode", "fabric-peernode")

@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: the value of the Job's label for its purpose
 ROLE_CHANNELS = "channel-certificates"

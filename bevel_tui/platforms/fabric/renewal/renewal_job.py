@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, Renewa
 from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, MOUNT_PATH
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 #: the value of the Job's label for its purpose
 ROLE_RENEWAL = "renewal"

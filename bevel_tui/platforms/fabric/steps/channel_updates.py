@@ -22,11 +22,11 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import Past
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
-from bevel_tui.platforms.fabric import channel_update_chart, placeholders
+from bevel_tui.platforms.fabric import channel_update_chart, expected
 from bevel_tui.platforms.fabric.channel_members import Update, majority
+from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.history import channels_of
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_stated_ids
-from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
@@ -361,7 +361,7 @@ def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
     needs = (*(need for need in step.needs if not need.startswith("handoff/anchor-tx/")), admitted)
     late = replace(step, values={**step.values, "peer": peer}, needs=needs, files=())
     forms = earlier_forms(late.chart, late.values, late.patches)
-    return release_steps.finish_step(late, placeholders.manifests(late), BEHAVIOURS[late.chart], earlier=forms)
+    return release_steps.finish_step(late, expected.manifests(late), BEHAVIOURS[late.chart], earlier=forms)
 
 
 def describe_update(update: Update) -> str:

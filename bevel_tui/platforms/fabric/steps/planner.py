@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.common.monitoring import monitoring_chart
-from bevel_tui.platforms.fabric import monitoring, placeholders
-from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS
+from bevel_tui.platforms.fabric import expected, monitoring
+from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.channel_updates import plan_batch_updates
 from bevel_tui.platforms.fabric.steps.channels import ChannelPlanner
@@ -28,7 +28,7 @@ behaviours = {**BEHAVIOURS, monitoring.CHART: monitoring_chart.BEHAVIOUR}
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """The objects of a Fabric release. Raises KeyError for a chart of another platform."""
-    return monitoring.build_manifests(step) if step.chart == monitoring.CHART else placeholders.manifests(step)
+    return monitoring.build_manifests(step) if step.chart == monitoring.CHART else expected.manifests(step)
 
 
 def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = None) -> tuple[Step, ...]:

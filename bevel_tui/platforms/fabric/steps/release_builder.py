@@ -12,6 +12,8 @@ from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.step_ids import handoff_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS, fullname
+from bevel_tui.platforms.fabric.expected import manifests
+from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
@@ -23,8 +25,6 @@ from bevel_tui.platforms.fabric.names import (
 )
 from bevel_tui.platforms.fabric.patch_names import METRICS, SERVER_MSP
 from bevel_tui.platforms.fabric.patches import table
-from bevel_tui.platforms.fabric.placeholders import manifests
-from bevel_tui.platforms.fabric.placeholders.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
 from bevel_tui.platforms.fabric.steps.corrections import correct_release

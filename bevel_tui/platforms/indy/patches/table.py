@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
-from bevel_tui.platforms.indy.placeholder_charts import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
 from bevel_tui.records.patches import Row
 
 FOUNDER = "founder"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.quorum.placeholder_charts import (
+from bevel_tui.platforms.quorum.expected_objects import (
     GENESIS_FUNCTION,
     KEPT,
     KEPT_GENESIS,

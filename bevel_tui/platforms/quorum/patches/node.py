@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.ethereum import rpc_interfaces
-from bevel_tui.platforms.quorum.placeholder_charts import (
+from bevel_tui.platforms.quorum.expected_objects import (
     DATA_VOLUME,
     PTM_URL,
     WS_UPGRADE,

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
+from bevel_tui.platforms.ethereum.expected import expected_tessera_objects
+from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE
 from bevel_tui.platforms.ethereum.patches.table import (
     CLOSED,
     EXPOSED,
@@ -14,9 +16,7 @@ from bevel_tui.platforms.ethereum.patches.table import (
     TESSERA,
     WITHOUT_VAULT,
 )
-from bevel_tui.platforms.ethereum.placeholders import placeholder_tessera_charts
-from bevel_tui.platforms.ethereum.placeholders.placeholder_charts import PEERS_AT_ONCE
-from bevel_tui.platforms.quorum.placeholder_charts import (
+from bevel_tui.platforms.quorum.expected_objects import (
     DATA_VOLUME,
     GENESIS_FUNCTION,
     KEPT_GENESIS,
@@ -33,10 +33,10 @@ NODE_ROWS: tuple[Row, ...] = (
     (patch_names.STOP_SIGNAL,),
     (PEERS_AT_ONCE,),
     (PTM_URL, TESSERA),
-    (placeholder_tessera_charts.TESSERA_SCRIPT, TESSERA, WITHOUT_VAULT),
-    (placeholder_tessera_charts.TESSERA_TABLES, TESSERA),
-    (placeholder_tessera_charts.TESSERA_MODE, TESSERA),
-    (placeholder_tessera_charts.TLS_HOST, HOLDS_TLS),
+    (expected_tessera_objects.TESSERA_SCRIPT, TESSERA, WITHOUT_VAULT),
+    (expected_tessera_objects.TESSERA_TABLES, TESSERA),
+    (expected_tessera_objects.TESSERA_MODE, TESSERA),
+    (expected_tessera_objects.TLS_HOST, HOLDS_TLS),
     (patch_names.CERTIFICATE_NAMES, HOLDS_TLS),
     *SHARED_ROWS,
     (rpc_interfaces.LOCKED_ACCOUNT, CLOSED),

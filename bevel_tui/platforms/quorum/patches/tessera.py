@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.ethereum.placeholders.placeholder_tessera_charts import (
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_MODE,
     TESSERA_SCRIPT,
     TESSERA_TABLES,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms import substrate
-from bevel_tui.platforms.substrate.placeholder_charts import (
+from bevel_tui.platforms.substrate.expected_objects import (
     BASE58_WITH_JQ,
     GENESIS,
     SUDO_IN_SECRET,
@@ -12,7 +12,7 @@ from bevel_tui.platforms.substrate.placeholder_charts import (
 )
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
-from bevel_tui.records.shell import read_script
+from bevel_tui.records.text.shell import read_script
 
 
 @define_patch(SUDO_IN_SECRET, "substrate-genesis")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.substrate.placeholder_charts import (
+from bevel_tui.platforms.substrate.expected_objects import (
     GENESIS,
     GENESIS_FOLDER,
     KEYS_FOLDER,

@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, get_spec, get_status
-from bevel_tui.records.quantities import FACTORS, quantity
+from bevel_tui.records.text.quantities import FACTORS, quantity
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent

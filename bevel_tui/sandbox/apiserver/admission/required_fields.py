@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, Object, get_metadata, get_spec
-from bevel_tui.records.quantities import quantity
+from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver import selectors
 from bevel_tui.sandbox.apiserver.admission.object_names import (
     DNS_LABEL,

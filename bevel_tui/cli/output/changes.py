@@ -1,0 +1,76 @@
+"""The output of `bevel-tui plan --diff`: text or JSON."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from bevel_tui.views.effects import list_effect_lines
+from bevel_tui.views.state_labels import clean, plural
+
+if TYPE_CHECKING:
+    from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
+
+_TITLES = {"add": "To add", "change": "To change", "remove": "To remove", "refuse": "Refused"}
+#: the most values that are shown for a step; the others are counted
+SHOWN = 20
+
+
+def to_json(network: str, preview: Preview) -> str:
+    """A document with all effects and changes. `needs` lists the names that --allow-destructive must have."""
+    effects = [
+        {
+            "code": each.code,
+            "kind": each.kind,
+            "subject": each.subject or each.path,
+            "consent": each.name,
+            "text": str(each),
+        }
+        for each in preview.effects
+    ]
+    rows = [dataclasses.asdict(change) for change in preview.changes]
+    corrections = [dataclasses.asdict(correction) for correction in preview.corrections]
+    return json.dumps({"network": network, "effects": effects, "changes": rows, "corrections": corrections}, indent=2)
+
+
+def text(network: str, preview: Preview) -> str:
+    """The effects, then the changes in groups: a line for each step, with the values that differ below."""
+    lines = [f"Network {network} matches its preset. Nothing would change."]
+    if preview.changes:
+        lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
+    else:
+        lines += [f"Warning: {effect}" for effect in preview.effects]
+    if preview.corrections:
+        lines.append("Available corrections (add --corrections to apply them; nodes restart one at a time):")
+    for each in preview.corrections:
+        kind = " (security)" if each.is_security else ""
+        lines.append(f"  {each.name}{kind}, for {plural(len(each.steps), 'release')}: {each.reason}")
+    return "\n".join(clean(line) for line in lines) + "\n"
+
+
+def _change_lines(changes: Sequence[Change]) -> Iterator[str]:
+    shown_at: dict[tuple[Difference, ...], str] = {}
+    for group, title in _TITLES.items():
+        changes_in_group = [change for change in changes if change.group == group]
+        if not changes_in_group:
+            continue
+        yield f"{title}:"
+        width = max(len(change.action) for change in changes_in_group)
+        for change in changes_in_group:
+            yield f"  {change.action:<{width}}  {change.step}: {change.cause}"
+            if change.differences and change.differences in shown_at:
+                yield f"  {'':<{width}}    the same values as {shown_at[change.differences]}"
+            else:
+                shown_at[change.differences] = change.step
+                yield from (f"  {'':<{width}}    {difference}" for difference in change.differences[:SHOWN])
+                if len(change.differences) > SHOWN:
+                    yield f"  {'':<{width}}    and {len(change.differences) - SHOWN} more values"
+            if change.needs:
+                yield f"  {'':<{width}}    needs --allow-destructive {change.needs}"
+    numbers = {group: sum(c.group == group for c in changes) for group in ("add", "change", "remove")}
+    counted = [f"{number} to {group}" for group, number in numbers.items() if number]
+    refused = sum(change.group == "refuse" for change in changes)
+    counted += [f"{refused} refused"] if refused else []
+    yield f"Plan: {', '.join(counted)}."

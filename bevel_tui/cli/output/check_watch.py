@@ -1,0 +1,81 @@
+"""The output of `bevel-tui check --watch`: all results once, then only changes, each with the time of day."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from bevel_tui.cli.output import checks
+from bevel_tui.cli.output.choose_renderer import results as paper_of_results
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.views.checks import about, ordered
+from bevel_tui.views.host_rows import is_bad
+from bevel_tui.views.problems import from_check
+from bevel_tui.views.state_labels import style, word
+from bevel_tui.views.time_formats import time_of_day
+
+Key = tuple[str, str, str, str]
+
+
+class CheckWatcher:
+    """Remembers the results of the last round. It only appends lines, so it works on terminals and in pipes."""
+
+    def __init__(
+        self,
+        colour: str = "auto",
+        *,
+        wide: bool = False,
+        paper: TextStream | None = None,
+        now: Callable[[], float] = time.time,
+    ) -> None:
+        self._paper = paper or paper_of_results(colour=colour)
+        self._wide = wide
+        self._now = now
+        self._known: dict[Key, CheckResult] | None = None
+        self._trouble = ""
+
+    def round(self, results: Sequence[CheckResult], *, simulated: Sequence[str] = ()) -> None:
+        """Print the results of a round: all of the first one, later only changes."""
+        current_results = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
+        previous_results, self._known, self._trouble = self._known, current_results, ""
+        if previous_results is None:
+            checks.text(self._paper, results, simulated=simulated, wide=self._wide)
+            return
+        changed_results = [
+            result for key, result in current_results.items() if _has_changed(previous_results.get(key), result)
+        ]
+        removed_results = [result for key, result in previous_results.items() if key not in current_results]
+        for result in ordered(changed_results):
+            was = previous_results.get((result.id, result.cluster, result.target, result.vantage))
+            self._line(result, f"{word(was.status)} -> {word(result.status)}" if was else f"new, {word(result.status)}")
+        for result in ordered(removed_results):
+            self._line(result, "removed", is_current=False)
+        if changed_results or removed_results:
+            self._paper.line(f"{self._time()}  Checks: {checks.counts_in_words(results)}")
+
+    def trouble(self, words: str) -> None:
+        """Print once that the clusters could not be read, and why."""
+        if words != self._trouble:
+            self._trouble = words
+            self._paper.line((f"{self._time()}  {words}", style("failed")))
+
+    def _line(self, result: CheckResult, what: str, *, is_current: bool = True) -> None:
+        vantage = "" if result.vantage == "here" else f" from {result.vantage}"
+        heading = (f"{self._time()}  {what}", style(result.status))
+        sentence = f"  {result.cluster}{vantage}  {result.id}  {about(result)}"
+        if is_current and is_bad(result.status):
+            self._paper.problem(replace(from_check(result), cause=sentence, places=()), heading=heading)
+        else:
+            self._paper.line(heading, sentence)
+
+    def _time(self) -> str:
+        return time_of_day(self._now(), None)
+
+
+def _has_changed(before: CheckResult | None, now: CheckResult) -> bool:
+    if before is None or before.status != now.status:
+        return True
+    # a successful check has other numbers each time (blocks, milliseconds), which is no change
+    return now.status == "failed" and (before.code, before.summary) != (now.code, now.summary)

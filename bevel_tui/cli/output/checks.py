@@ -1,0 +1,221 @@
+"""The output of `bevel-tui check`: the reachability table, a list of all checks, or JSON.
+
+The table fits one screen, also if many checks fail. `-o wide` has every check with its evidence, and the connections
+between the clusters: a row is the cluster of the pod that tested, a column the tested gateway.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.checks import CheckResult, CheckStatus
+from bevel_tui.records.errors import ExitCode
+from bevel_tui.records.problem import Problem
+from bevel_tui.views import host_table
+from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
+from bevel_tui.views.host_rows import fold_rows, is_bad, list_rows_by_origin
+from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.state_labels import Line, Span, clean, glyph, plural, style, word
+from bevel_tui.views.text_width import Canvas, wrap
+
+JSON_VERSION = 1
+
+_ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
+#: lines of a small terminal that remain beside the Ledger line, the counts and the shell's prompt
+_SCREEN = 18
+#: the most lines of the table, with and without a failure
+_SHORT_TABLE, _LONG_TABLE = 8, 24
+#: the most facts of evidence for one problem
+_EVIDENCE = 3
+
+
+def verdict(results: Iterable[CheckResult]) -> ExitCode:
+    """0 if no check has failed, 5 otherwise. Warnings do not count."""
+    return ExitCode.UNREACHABLE if any(result.status == "failed" for result in results) else ExitCode.OK
+
+
+def counts_in_words(results: Iterable[CheckResult], only: Sequence[str] = _ORDER) -> str:
+    """``26 ok, 1 warning, 2 failed``."""
+    counts = Counter(result.status for result in results)
+    return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state] and state in only) or "none"
+
+
+def text(
+    paper: TextStream, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False
+) -> None:
+    """Print the answer, the table and the problems. `wide` prints each check instead."""
+    if wide:
+        _print_all(paper, results, simulated)
+    else:
+        print_reachability(paper, results)
+    note = "; simulated clusters" if simulated and not wide else ""
+    paper.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each'}")
+
+
+def print_reachability(paper: TextStream, results: Sequence[CheckResult]) -> None:
+    """Print the answer, the Ledger line, the table from the first origin with a failure, and the first problems."""
+    canvas = Canvas(paper.width - 1 if paper.width else 79, unicode=paper.unicode)
+    rows_by_origin = list_rows_by_origin(results)
+    answer = host_table.draw_answer(rows_by_origin, canvas)
+    table = _draw_table(rows_by_origin, canvas)
+    for line in answer:
+        paper.line(*line)
+    ledger_line(paper, results)
+    for line in table:
+        paper.line(*line)
+    room = _SCREEN - len(answer) - len(table)
+    problems = host_table.list_check_problems(results)
+    shown: list[Problem] = []
+    for problem in problems:
+        needed = len(draw_problem(problem, canvas, evidence=False))
+        if shown and needed > room:
+            break
+        shown.append(problem)
+        room -= needed
+    for problem in shown:  # the lines that remain go to the evidence, which often holds the reason
+        evidence = []
+        for fact in problem.evidence[:_EVIDENCE]:
+            if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room or (problem is shown[0] and not evidence):
+                evidence.append(fact)
+                room -= needed
+        paper.problem(replace(problem, evidence=tuple(evidence)))
+    if hidden := len(problems) - len(shown):
+        paper.line((f"  and {plural(hidden, 'more problem')}", "bold"))
+
+
+def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:
+    if not any(row.host for rows in rows_by_origin.values() for row in rows):
+        return []
+    states = {origin: host_table.judge_origin(rows) for origin, rows in rows_by_origin.items()}
+    shown = min(states, key=lambda origin: states[origin] != "failed")
+    rows = [row for row in rows_by_origin[shown] if row.host]
+    if "failed" in states.values() and not any(row.state == "failed" for row in rows):
+        return []  # the failure is not about a host name, so the problem needs the room
+    most = _SHORT_TABLE if "failed" in states.values() else _LONG_TABLE
+    table = host_table.draw_table(rows, canvas)
+    if len(table) > most:
+        table = host_table.draw_table(fold_rows(rows), canvas)
+    lines = [entry.line for entry in table]
+    if len(lines) > most:
+        last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
+        hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
+        lines = [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
+    title: list[Span] = [(f"Checked from {host_table.name_origin(shown)}", "bold")]
+    others = [origin for origin in states if origin != shown]
+    title += [("   also from", "dim")] if others else []
+    for origin in others:
+        title += [("  ", ""), host_table.draw_origin(origin, rows_by_origin[origin], canvas)]
+    return [(), *wrap(canvas, *title), *(lines if rows else ()), ()]
+
+
+def _print_all(paper: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
+    width = max((len(result.id) for result in results), default=0)
+    for cluster in dict.fromkeys(result.cluster for result in results):
+        paper.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
+        for result in ordered(result for result in results if result.cluster == cluster):
+            _print_result(paper, result, width)
+        paper.line("")
+    if cells(results):
+        print_matrix(paper, results)
+        paper.line("")
+    ledger_line(paper, results)
+
+
+def _print_result(paper: TextStream, result: CheckResult, width: int) -> None:
+    has_run = result.status != "skipped"
+    took = f" ({1000 * result.duration:.0f} ms)" if has_run and result.duration else ""
+    vantage = f" [from {result.vantage}]" if result.vantage != "here" else ""
+    heading = (f"{glyph(result.status, unicode=paper.unicode)} {word(result.status):<7}  ", style(result.status))
+    sentence = f"{result.category:<11}{result.id:<{width}}  {about(result)}{vantage}{took}"
+    if is_bad(result.status):
+        paper.problem(replace(from_check(result), cause=sentence, places=()), heading=heading, indent=2)
+    else:
+        paper.line("  ", heading, sentence)
+        for fact in result.evidence if has_run else ():
+            paper.line((f"    | {fact}", "dim"))
+    if has_run and result.phases:
+        paper.line((f"    | {format_phases(result.phases)}", "dim"))
+
+
+def print_matrix(paper: TextStream, results: Sequence[CheckResult]) -> None:
+    """Print the table of connections; nothing if no pod has tested. Long cluster names become numbers."""
+    matrix = cells(results)
+    if not matrix:
+        return
+    columns = list(dict.fromkeys(cluster for row in matrix.values() for cluster in row))
+    first = max(len(name) for name in (*matrix, "from \\ to"))
+    width = max(7, *(len(name) for name in columns)) + 4
+    numbered = first + 2 + (width + 2) * len(columns) > 100
+    heads = [f"[{number}]" for number in range(1, len(columns) + 1)] if numbered else columns
+    width = 11 if numbered else width
+    paper.line(("Between the clusters", "bold"))
+    if numbered:
+        paper.line("  " + "  ".join(f"{head} {name}" for head, name in zip(heads, columns, strict=True)))
+    paper.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in heads).rstrip())
+    for row, states in matrix.items():
+        spans: list[Span | str] = [f"  {row:<{first}}  "]
+        for column in columns:
+            state = states.get(column)
+            sign = "" if state is None else f"{glyph(state, unicode=paper.unicode)} {word(state)}"
+            padded = sign if column == columns[-1] else f"{sign:<{width}}"
+            spans.append((padded, style(state) if state else ""))
+        paper.line(*spans)
+
+
+def ledger_line(paper: TextStream, results: Sequence[CheckResult]) -> None:
+    """Print whether the ledger works; nothing if no node was asked."""
+    ledger_result = ledger(results)
+    if ledger_result is not None:
+        state = choose_ledger_state(ledger_result)
+        sign = (f"{glyph(state, unicode=paper.unicode)} ", style(state))
+        paper.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
+
+
+def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, Any]]:
+    """The verdicts for a JSON document. `takes_transactions` is yes, no or unknown."""
+    return [
+        {
+            "network": line.target,
+            "takes_transactions": line.facts.get("answer", "unknown"),
+            "summary": line.summary,
+            "not_from": line.facts.get("not-from", "").split(),
+        }
+        for line in lines
+    ]
+
+
+def document(
+    results: Sequence[CheckResult],
+    *,
+    network: str,
+    simulated: Sequence[str] = (),
+    exit_code: int | None = None,
+) -> dict[str, Any]:
+    """`version`, `network`, `simulated`, `counts`, `exit_code`, `results`, `matrix` (see docs/reference/reachability.md)."""
+    counts = Counter(result.status for result in results)
+    return {
+        "version": JSON_VERSION,
+        "network": network,
+        "simulated": list(simulated),
+        "counts": {state: counts[state] for state in _ORDER},
+        "exit_code": int(verdict(results)) if exit_code is None else exit_code,
+        "results": [result.model_dump(mode="json") for result in ordered(results)],
+        "matrix": cells(results),
+    }
+
+
+def to_json(
+    results: Sequence[CheckResult],
+    *,
+    network: str,
+    simulated: Sequence[str] = (),
+    exit_code: int | None = None,
+    indent: int | None = 2,
+) -> str:
+    """`document` as text. With `indent` None it is one line."""
+    return json.dumps(document(results, network=network, simulated=simulated, exit_code=exit_code), indent=indent)

@@ -1,0 +1,71 @@
+"""Chooses how a run is shown: JSON lines, a live view, or plain lines."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping, Sequence
+from typing import TextIO
+
+from bevel_tui.cli.output.renderer import Renderer, render
+from bevel_tui.cli.output.text_stream import TextStream, is_dumb, is_terminal, wants_colour
+
+__all__ = ["choose", "render", "results", "summarise"]
+
+
+def choose(
+    output: str = "text",
+    *,
+    colour: str = "auto",
+    stdout: TextIO | None = None,
+    stderr: TextIO | None = None,
+    environ: Mapping[str, str] | None = None,
+) -> Renderer:
+    """The renderer for ``-o text|plain|jsonl``.
+
+    The live view needs a terminal on both stdout and stderr that can move its cursor. Progress goes to stderr, JSON
+    lines go to stdout. NO_COLOR only removes the colours.
+    """
+    out, err = stdout or sys.stdout, stderr or sys.stderr
+    env = os.environ if environ is None else environ
+    if output == "jsonl":
+        from bevel_tui.cli.output.jsonl import JsonLines
+
+        return JsonLines(out)
+    coloured = wants_colour(colour, err, env)
+    if output != "plain" and is_terminal(out) and is_terminal(err) and not is_dumb(env):
+        from rich.console import Console
+
+        from bevel_tui.cli.output.live import LiveView
+
+        # the colour is decided above; rich must only find out the size
+        size = {name: env[name] for name in ("COLUMNS", "LINES") if name in env}
+        console = Console(
+            file=err,
+            force_terminal=True,
+            no_color=not coloured,
+            highlight=False,
+            _environ={**size, "TERM": env.get("TERM", "")},
+        )
+        return LiveView(console, unicode=TextStream(err).unicode)
+    from bevel_tui.cli.output.lines import LineRenderer
+
+    return LineRenderer(err, colour=coloured)
+
+
+def results(
+    *, colour: str = "auto", stdout: TextIO | None = None, environ: Mapping[str, str] | None = None
+) -> TextStream:
+    """The stream for results: summary, checks, plan."""
+    out = stdout or sys.stdout
+    return TextStream(out, wants_colour(colour, out, os.environ if environ is None else environ))
+
+
+def summarise(renderer: Renderer, paper: TextStream, *, next_steps: Sequence[str] = ()) -> None:
+    """Print the summary of a run. With JSON lines there is none, because stdout holds only objects."""
+    from bevel_tui.cli.output.summary import write
+    from bevel_tui.views.state import RunView
+
+    view = getattr(renderer, "view", None)
+    if isinstance(view, RunView):
+        write(paper, view, next_steps=next_steps)

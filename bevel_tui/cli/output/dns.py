@@ -1,0 +1,136 @@
+"""The output of `bevel-tui dns`: a table, records in a format of a DNS provider, or JSON."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Sequence
+
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.reachability.dns.record_formats import (
+    FORMS,
+    SINGLE_ZONE_FORMS,
+    Form,
+    describe_replacement,
+    render_changes,
+    render_domain,
+)
+from bevel_tui.reachability.dns.record_sets import list_zones
+from bevel_tui.reachability.dns.terraform import PROVIDERS
+from bevel_tui.reachability.dns.zone_changes import move_into_zone
+from bevel_tui.records.dns import DomainState
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import DnsChange
+from bevel_tui.views.state_labels import style
+
+JSON_VERSION = 1
+
+
+def print_table(paper: TextStream, states: Sequence[DomainState]) -> None:
+    """Print the records of each domain, and the current answer of each name server."""
+    if not states:
+        paper.line("This network has no gateway, so it needs no DNS records.")
+    for state in states:
+        ready = (
+            ("resolves to its gateway", style("ok"))
+            if state.ready
+            else ("does not resolve to its gateway yet", style("waiting"))
+        )
+        kind = "private zone" if any(change.is_private for change in state.changes) else "zone"
+        zone = f", {kind} {state.zone}" if state.zone else ""
+        paper.line((state.domain, "bold"), f"  ({state.cluster}, mode {state.mode}{zone}): ", ready)
+        if state.records:
+            for line in render_domain(state, "table").splitlines():
+                paper.line(f"  {line}")
+        for replacement in filter(None, map(describe_replacement, state.changes)):
+            paper.line(f"  {replacement}")
+        for server, answer in state.servers.items():
+            paper.line((f"  {server} answers: {answer}", "dim"))
+        if state.problem:
+            paper.line(f"  waits for {state.problem}")
+        if state.hindrance:
+            paper.line((f"  but {state.hindrance}", style("warning")))
+        paper.line("")
+    if any(state.records for state in states):
+        forms = ", ".join(form for form in FORMS if form != "table")
+        paper.line(("Other formats with -o: ", "dim"), (forms, "dim"))
+
+
+def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:
+    """Return the domains with only their records in one zone. Raises BevelError(USAGE) if no record is in it.
+
+    A zone that this machine cannot see, such as a private one, takes the names below it from the zones further up.
+    """
+    selected = []
+    for state in states:
+        changes = tuple(filter(None, (move_into_zone(change, zone) for change in state.changes)))
+        records = tuple(record for change in changes for record in change.wanted)
+        if changes or (not state.changes and f".{state.domain}".endswith(f".{zone}")):
+            selected.append(state.model_copy(update={"changes": changes, "records": records}))
+    if not selected:
+        raise BevelError(Code.USAGE, f"No record belongs in the zone {zone}.", remedy=_advise_zones(states))
+    return selected
+
+
+def print_changes(states: Sequence[DomainState], form: Form, provider: str | None) -> None:
+    """Print the changes of all domains as one text for files and shells, and remarks on stderr. Raises BevelError(USAGE)."""
+    changes = [change for state in states for change in state.changes]
+    if form in SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
+        message = f"The format {form} holds one zone, but the records are in {len(zones)} zones."
+        raise BevelError(Code.USAGE, message, remedy=_advise_zones(states))
+    remarks = [f"{state.domain}: {state.problem or 'nothing to create'}" for state in states if not state.changes]
+    if form == "external-dns":
+        texts = [_render_annotation(state) for state in states if state.changes]
+    elif form == "terraform" and provider is None:
+        texts = _render_terraform(states)
+    else:
+        texts = [render_changes(changes, form, provider)]
+    if form != "external-dns":
+        remarks += map(describe_replacement, changes)
+    sys.stdout.writelines(f"{text}\n" for text in texts if text)
+    sys.stderr.writelines(f"{remark}\n" for remark in remarks if remark)
+
+
+def _advise_zones(states: Sequence[DomainState]) -> str:
+    zones = list_zones([change for state in states for change in state.changes])
+    return (
+        f"Run the command once for each zone: {', '.join(f'--zone {zone}' for zone in zones) or 'none is known yet'}."
+    )
+
+
+def _render_annotation(state: DomainState) -> str:
+    if state.service is None:
+        raise BevelError(
+            Code.USAGE,
+            f"The Gateway in cluster {state.cluster} has no Service that this network may annotate.",
+            remedy="Set `dns.mode: external-dns` in the preset, and deploy. bevel-tui then creates a Service with the names.",
+        )
+    return render_domain(state, "external-dns")
+
+
+def _render_terraform(states: Sequence[DomainState]) -> list[str]:
+    """Each zone's records for the cloud that hosts it."""
+    providers = {state.changes[0].zone: state.dns_provider for state in reversed(states) if state.changes}
+    by_provider: dict[str, list[DnsChange]] = {}
+    for change in (change for state in states for change in state.changes):
+        provider = providers.get(change.zone)
+        if provider is None:
+            raise BevelError(
+                Code.USAGE,
+                f"bevel-tui cannot tell which cloud hosts the zone {change.zone}.",
+                remedy=f"Add --provider with one of: {', '.join(PROVIDERS)}. To select one zone, add --zone.",
+            )
+        by_provider.setdefault(provider, []).append(change)
+    return ["\n\n".join(render_changes(changes, "terraform", provider) for provider, changes in by_provider.items())]
+
+
+def to_json(states: Sequence[DomainState], *, network: str) -> str:
+    """One JSON object: `version`, `network`, `domains` (each as `records.dns.DomainState`)."""
+    return json.dumps(
+        {
+            "version": JSON_VERSION,
+            "network": network,
+            "domains": [state.model_dump(mode="json") for state in states],
+        },
+        indent=2,
+    )

@@ -1,0 +1,20 @@
+"""Prints a `BevelError` on stderr: code, message, details, remedy."""
+
+from __future__ import annotations
+
+import os
+import sys
+from typing import TextIO
+
+from bevel_tui.cli.output.text_stream import TextStream, wants_colour
+from bevel_tui.records.errors import BevelError
+
+
+def show(error: BevelError, stream: TextIO | None = None, *, colour: str = "auto", is_warning: bool = False) -> None:
+    """Print the error. The caller sets the exit code."""
+    from bevel_tui.views.problems import from_error
+
+    target = stream if stream is not None else sys.stderr
+    paper = TextStream(target, wants_colour(colour, target, os.environ))
+    heading = ("warning: ", "yellow") if is_warning else (f"error [{error.code}]: ", "bold red")
+    paper.problem(from_error(error), heading=heading)

@@ -1,0 +1,102 @@
+"""The output of `bevel-tui ledger` and `bevel-tui contract`: lines, one JSON document, or JSON lines."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict
+from typing import Any
+
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.contracts import ContractResult
+from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
+from bevel_tui.views.ledger_explorer import (
+    LedgerView,
+    describe_block,
+    describe_height,
+    describe_result,
+    list_contract_result,
+    list_details,
+)
+from bevel_tui.views.state_labels import clean, glyph, style, word
+from bevel_tui.views.time_formats import time_of_day
+
+#: version of the JSON: fields may be added within a version, never renamed
+JSON_VERSION = 1
+
+
+def to_data(entry: LedgerBlock | LedgerTransaction | NodeHeight) -> dict[str, Any]:
+    """An entry as JSON, with its `type`."""
+    kinds = {LedgerBlock: "ledger-block", LedgerTransaction: "ledger-transaction", NodeHeight: "node-height"}
+    return {"type": kinds[type(entry)], **asdict(entry)}
+
+
+def write_start(paper: TextStream, network: str, platform: str) -> None:
+    """Write the first JSON line, which has the version."""
+    start = {"type": "ledger-started", "version": JSON_VERSION, "network": network, "platform": platform}
+    paper.raw(json.dumps(start, separators=(",", ":")))
+
+
+def write_data(paper: TextStream, entry: LedgerBlock | NodeHeight) -> None:
+    """Write an entry as a JSON line."""
+    paper.raw(json.dumps(to_data(entry), separators=(",", ":")))
+
+
+def to_document(view: LedgerView, network: str, platform: str) -> str:
+    """All heights and blocks as one JSON document."""
+    document = {
+        "version": JSON_VERSION,
+        "network": network,
+        "platform": platform,
+        "nodes": [asdict(height) for height in view.heights.values()],
+        "blocks": [asdict(block) for block in view.blocks],
+    }
+    return json.dumps(document, indent=2)
+
+
+def write_heights(paper: TextStream, view: LedgerView) -> None:
+    """Write one line for each node."""
+    rows = []
+    for height in view.heights.values():
+        state, words = describe_height(height, view.count_missing(height))
+        place = f"{height.organization} in {height.cluster}"
+        rows.append((height.node, place, height.channel, state, words))
+    widths = [max((len(clean(row[column])) for row in rows), default=0) for column in range(3)]
+    for node, place, channel, state, words in rows:
+        names = "".join(
+            f"{clean(text):<{width}}  " for text, width in zip((node, place, channel), widths, strict=True) if width
+        )
+        sign = f"{glyph(state, unicode=paper.unicode)} {word(state)}"
+        paper.line(f"  {names}", (f"{sign:<9}", style(state)), f" {words}")
+
+
+def write_block(paper: TextStream, block: LedgerBlock) -> None:
+    """Write a block, and a line for each of its transactions."""
+    time = "" if block.time is None else f"{time_of_day(block.time, None)}  "
+    paper.line((time, "dim"), (describe_block(block), "bold" if block.transactions else ""))
+    for transaction in block.transactions:
+        result = describe_result(transaction)
+        name = f"{transaction.id}  " if transaction.id else ""
+        paper.line(f"  {name}{transaction.kind}", (f"  {result}" if result else "", "yellow"))
+
+
+def write_problem(paper: TextStream, height: NodeHeight) -> None:
+    """Write a node that cannot be read any more."""
+    text = f"{height.node} of {height.organization} in {height.cluster}: {height.problem}"
+    paper.line((f"{glyph('failed', unicode=paper.unicode)} ", style("failed")), text)
+
+
+def write_entry(paper: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
+    """Write an opened block or transaction."""
+    for line in list_details(entry):
+        paper.line(*line, hang=len(line[0][0]))
+
+
+def to_result_document(result: ContractResult) -> str:
+    """The result of a contract's deployment or call as one JSON document."""
+    return json.dumps({"version": JSON_VERSION, "type": "contract-result", **asdict(result)}, indent=2)
+
+
+def write_contract_result(paper: TextStream, result: ContractResult) -> None:
+    """Write the result of a contract's deployment or transaction."""
+    for line in list_contract_result(result):
+        paper.line(*line, hang=len(line[0][0]))

@@ -1,0 +1,318 @@
+"""Plain lines for pipes, CI jobs and simple terminals: time, cluster, state, fact.
+
+A fact is printed when it changes. The line about what a step waits for is printed at most every few seconds. During a
+long silence a line says that the run continues, because CI systems end silent jobs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from datetime import tzinfo
+from typing import TextIO
+
+from bevel_tui import api
+from bevel_tui.cli.output.renderer import Renderer
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.events import (
+    AddressKnown,
+    AnyEvent,
+    BudgetExtended,
+    CheckDone,
+    DnsReady,
+    DnsWaiting,
+    FindingRaised,
+    HandoffMoved,
+    Interrupted,
+    LogLine,
+    Notice,
+    ReleaseApplied,
+    ResourceChanged,
+    RollbackStarted,
+    RunFinished,
+    RunHeld,
+    RunPaused,
+    RunStarted,
+    StepFinished,
+    StepRequeued,
+    StepStarted,
+    StepWaiting,
+)
+from bevel_tui.views.checks import about
+from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import Span, few, plural, style, word
+from bevel_tui.views.time_formats import duration, time_of_day
+
+#: seconds between two lines about one waiting step
+WAITING_EVERY = 10.0
+#: seconds of silence after which a line says that the run continues
+HEARTBEAT = 60.0
+
+#: steps of these kinds are quick: only their end is printed
+_QUIET = frozenset({"namespace", "secret", "keys", "handoff", "check"})
+
+
+class LineRenderer(Renderer):
+    """Prints events to `stderr`. `zone` is the time zone of the times (None: the machine's)."""
+
+    def __init__(self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None) -> None:
+        self._paper = TextStream(stderr, colour)
+        self._zone = zone
+        self.view = RunView()
+        self._width = 0
+        self._spoken = 0.0
+        self._waiting_said: dict[str, tuple[float, tuple[str, ...]]] = {}
+        self._findings_said: set[tuple[str | None, str, str]] = set()
+        self._warnings_said: set[tuple[str, str, str | None]] = set()
+        self._records_said: dict[tuple[str, str], object] = {}
+        self._servers_said: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
+        self._say: dict[type, Callable[..., None]] = {
+            RunStarted: self._run_started,
+            StepStarted: self._step_started,
+            StepWaiting: lambda event: self._waiting(event.time),
+            StepFinished: self._step_finished,
+            ReleaseApplied: self._applied,
+            ResourceChanged: self._resource,
+            HandoffMoved: self._handoff,
+            AddressKnown: self._address,
+            DnsWaiting: self._dns_waiting,
+            DnsReady: self._dns_ready,
+            CheckDone: self._check,
+            FindingRaised: self._finding,
+            LogLine: self._log,
+            Notice: self._notice,
+            Interrupted: self._interrupted,
+            RunPaused: lambda event: self._person(event.time, "paused" if event.paused else "resumed"),
+            RunHeld: self._held,
+            StepRequeued: self._requeued,
+            BudgetExtended: lambda event: self._person(
+                event.time, f"{duration(event.seconds)} more time for {self._label(event.step) or 'the run'}"
+            ),
+            RollbackStarted: lambda event: self._line(
+                event.time,
+                "",
+                ("rollback", style("warning")),
+                f"removing what this run created: {plural(len(event.steps), 'step')}",
+            ),
+            RunFinished: self._finished,
+        }
+
+    def handle(self, event: AnyEvent) -> None:
+        """Print the event, if it matters."""
+        self.view.apply(event)
+        self._say[type(event)](event)
+
+    def tick(self, now: float) -> None:
+        """Print delayed lines, and that the run continues."""
+        if self.view.started is None or self.view.finished is not None:
+            return
+        self._waiting(now)
+        if now - self._spoken >= HEARTBEAT:
+            running = [step for step in self.view.steps.values() if step.state == "running"]
+            waits = "; ".join(f"{self.view.name(s)}: {few(s.waiting_for) or 'in progress'}" for s in running[:3])
+            more = f"; and {len(running) - 3} more" if len(running) > 3 else ""
+            text = f"{plural(len(running), 'step')} running: {waits}{more}" if running else "in progress"
+            self._line(now, "", ("still", ""), text)
+
+    # ------------------------------------------------------------ layout
+
+    def _line(self, time: float, cluster: str, label: Span, text: str) -> None:
+        self._spoken = max(self._spoken, time)
+        time_text = time_of_day(time, self._zone)
+        self._paper.line(
+            (time_text, "dim"),
+            f"  {cluster:<{self._width}}  ",
+            (f"{label[0]:<9}", label[1]),
+            f" {text}",
+            hang=self._width + 22,
+        )
+
+    def _more(self, text: str, kind: str = "") -> None:
+        """Print another line about the same fact."""
+        self._paper.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
+
+    @staticmethod
+    def _state(state: str) -> Span:
+        return word(state), style(state)
+
+    def _label(self, step_id: str | None) -> str:
+        step = self.view.steps.get(step_id) if step_id else None
+        return self.view.name(step) if step is not None else step_id or ""
+
+    # ------------------------------------------------------------ facts
+
+    def _run_started(self, event: RunStarted) -> None:
+        self._width = max((len(name) for name in event.clusters), default=0)
+        description = f"{event.command} of network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
+        self._line(event.time, "", ("run", "bold"), f"{description}; {plural(len(event.steps), 'step')}")
+        if event.simulated:
+            self._line(event.time, "", ("simulated", "yellow"), f"{', '.join(event.simulated)}: no container runs")
+
+    def _step_started(self, event: StepStarted) -> None:
+        if event.kind in _QUIET and event.attempt == 1:
+            return
+        step = self.view.steps[event.step]
+        namespace_text = f" in {event.namespace}" if event.namespace else ""
+        chart = f" (chart {step.chart})" if step.chart else ""
+        attempt_text = f", attempt {event.attempt}" if event.attempt > 1 else ""
+        text = (
+            f"{event.kind} {self.view.name(step)}{namespace_text}{chart}{attempt_text}"
+            if event.release
+            else f"{self.view.name(step)}{attempt_text}"
+        )
+        verb = "remove" if self.view.command == "destroy" else "start"
+        self._line(event.time, event.cluster, (verb, ""), text)
+
+    def _waiting(self, now: float) -> None:
+        for step in self.view.steps.values():
+            if step.state != "running" or not step.waiting_for:
+                continue
+            last_printed, last_reasons = self._waiting_said.get(step.id, (float("-inf"), ()))
+            if last_reasons != step.waiting_for and now - last_printed >= WAITING_EVERY:
+                self._waiting_said[step.id] = (now, step.waiting_for)
+                self._line(
+                    now, step.cluster, ("waiting", style("waiting")), f"{self.view.name(step)}: {few(step.waiting_for)}"
+                )
+
+    def _step_finished(self, event: StepFinished) -> None:
+        step = self.view.steps[event.step]
+        if event.outcome in ("ok", "unchanged"):
+            took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
+            self._line(event.time, event.cluster, self._state(event.outcome), f"{self.view.name(step)}{took}")
+            return
+        reason = f": {event.reason}" if event.reason else ""
+        after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
+        self._line(event.time, event.cluster, self._state(event.outcome), f"{self.view.name(step)}{after}{reason}")
+        if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
+            self._more(f"remedy: {event.remedy}")
+
+    def _applied(self, event: ReleaseApplied) -> None:
+        source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
+        source = "a placeholder chart" if event.stand_in else source
+        revision = f", revision {event.revision}" if event.revision is not None else ""
+        whence = f" from {source}" if source else ""  # a removal has no chart source
+        text = f"{event.action} {event.release}: {event.chart} {event.chart_version}{whence}{revision}"
+        self._line(event.time, event.cluster, ("helm", ""), text)
+
+    def _resource(self, event: ResourceChanged) -> None:
+        if event.state == "failed":
+            namespace_prefix = f"{event.namespace}/" if event.namespace else ""
+            text = f"{event.kind} {namespace_prefix}{event.name}: {event.message or 'failed'}"
+            self._line(event.time, event.cluster, self._state("failed"), text)
+
+    def _handoff(self, event: HandoffMoved) -> None:
+        withheld = f"; held back: {', '.join(event.stripped)}" if event.stripped else ""
+        self._line(
+            event.time,
+            event.cluster,
+            ("handoff", ""),
+            f"{event.source} to {event.target} ({event.bytes} bytes){withheld}",
+        )
+
+    def _address(self, event: AddressKnown) -> None:
+        self._line(event.time, event.cluster, ("address", ""), f"{event.service} has {' '.join(event.addresses)}")
+
+    def _dns_waiting(self, event: DnsWaiting) -> None:
+        key = (event.cluster, event.domain)
+        if self._records_said.get(key) != event.records:
+            self._records_said[key] = event.records
+            self._line(
+                event.time, event.cluster, ("dns", "yellow"), _who_creates(event, event.cluster in self.view.simulated)
+            )
+            for line in api.dns_recipe(event, "table").splitlines():
+                self._more(f"  {line}", "bold")
+            if event.mode == "manual" and event.cluster not in self.view.simulated:
+                forms = ", ".join(form for form in api.dns_forms() if form != "table")
+                self._more(f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}")
+        last_printed, last_answers = self._servers_said.get(key, (float("-inf"), {}))
+        if last_answers != event.servers and event.time - last_printed >= WAITING_EVERY:
+            self._servers_said[key] = (event.time, event.servers)
+            for server, answer in event.servers.items():
+                self._more(f"{server} answers: {answer}")
+
+    def _dns_ready(self, event: DnsReady) -> None:
+        self._line(event.time, event.cluster, ("dns", "green"), f"{event.domain} leads to {' '.join(event.addresses)}")
+        for resolver, answer in event.behind.items():
+            self._more(f"but {resolver} answers: {answer}")
+
+    def _check(self, event: CheckDone) -> None:
+        result = event.result
+        if result.status == "warning":  # the summary has the remedy and the other targets
+            if (result.cluster, result.id, result.code) not in self._warnings_said:
+                self._warnings_said.add((result.cluster, result.id, result.code))
+                self._line(event.time, result.cluster, self._state("warning"), f"check {result.id}: {about(result)}")
+        elif result.status == "failed":
+            self._line(event.time, result.cluster, self._state("failed"), f"check {result.id}: {about(result)}")
+            if result.remedy:
+                self._more(f"remedy: {result.remedy}")
+            for fact in result.evidence:
+                self._more(f"detail: {fact}", "dim")
+        elif result.id == "protocol" and result.status == "ok":
+            self._line(event.time, result.cluster, self._state("ok"), about(result))
+
+    def _requeued(self, event: StepRequeued) -> None:
+        """Forget earlier problems of a step that is retried, so that they are printed again."""
+        self._findings_said = {
+            printed_finding for printed_finding in self._findings_said if printed_finding[0] != event.step
+        }
+
+    def _finding(self, event: FindingRaised) -> None:
+        finding = event.finding
+        finding_key = (event.step, finding.severity, finding.cause)
+        if finding_key in self._findings_said:
+            return
+        self._findings_said.add(finding_key)
+        namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
+        text = f"{finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
+        self._line(event.time, finding.cluster, self._state(finding.severity), text)
+        self._more(f"remedy: {finding.remedy}")
+        if finding.command:
+            self._more(f"  $ {finding.command}")
+        for fact in finding.evidence:
+            self._more(f"detail: {fact}", "dim")
+
+    def _person(self, time: float, text: str) -> None:
+        self._line(time, "", ("run", "bold"), text)
+
+    def _held(self, event: RunHeld) -> None:
+        if event.steps:
+            names = few([self._label(name) for name in event.steps])
+            self._line(
+                event.time,
+                "",
+                ("held", style("warning")),
+                f"all other steps have finished; retry these steps, or end the run: {names}",
+            )
+
+    def _log(self, event: LogLine) -> None:
+        if event.about == "output":
+            return
+        self._line(event.time, event.cluster or "", ("log", "dim"), f"{event.source}: {event.text}")
+
+    def _notice(self, event: Notice) -> None:
+        self._line(event.time, event.cluster or "", self._state(event.level), event.text)
+
+    def _interrupted(self, event: Interrupted) -> None:
+        text = (
+            "finishing the running steps; press Ctrl+C again to stop immediately"
+            if event.stage == 1
+            else "stopping immediately; the next run completes the unfinished steps"
+        )
+        self._line(event.time, "", self._state("cancelled"), text)
+
+    def _finished(self, event: RunFinished) -> None:
+        state = "ok" if event.exit_code == 0 else "failed"
+        counts = ", ".join(f"{count} {word(name)}" for name, count in event.steps.items() if count)
+        steps = f" ({counts})" if counts else ""
+        self._line(event.time, "", ("finished", style(state)), f"{event.outcome} in {duration(event.duration)}{steps}")
+
+
+def _who_creates(event: DnsWaiting, simulated: bool) -> str:
+    purpose = f"so that {event.domain} resolves to its gateway:"
+    if event.mode == "external-dns":
+        return f"external-dns creates these records {purpose}"
+    if event.mode == "rfc2136":
+        return f"bevel-tui sent these records to the zone's name server {purpose}"
+    if simulated:
+        return f"the rehearsal creates these records {purpose}"
+    zone_text = f" in zone {event.zone}" if event.zone else ""
+    return f"create these records{zone_text} {purpose}"

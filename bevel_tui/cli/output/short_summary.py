@@ -1,0 +1,135 @@
+"""The end of a successful deployment: verdict, what changed, proof, addresses and the next command.
+
+It fits a terminal of 80x24, so that the verdict stays in sight. Lists that would not fit are cut, the least important one
+first. `-o plain` and the report have everything.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from bevel_tui.cli.output.checks import counts_in_words
+from bevel_tui.cli.output.summary import describe_verdict
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.events import RunFinished
+from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.host_rows import list_rows_by_origin
+from bevel_tui.views.host_table import state_answer
+from bevel_tui.views.next_steps import NextStep
+from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import clean, glyph, plural
+
+#: rows for the lists, on a terminal that also shows the verdict and the shell's next prompt
+_ROWS = 18
+_WIDTH, _LABEL = 80, 10
+_ACTIONS = {
+    "install": "installed",
+    "upgrade": "upgraded",
+    "adopt": "adopted",
+    "repair": "repaired",
+    "uninstall": "removed",
+}
+
+
+@dataclass(slots=True)
+class _Section:
+    """`entries` are shown beside the `label`. `cut` of them were left out."""
+
+    label: str
+    entries: list[str]
+    cut: int = 0
+
+    def list_lines(self) -> list[str]:
+        more = [f"and {self.cut} more: bevel-tui report"] if self.cut else []
+        return [*self.entries, *more]
+
+    def count_rows(self) -> int:
+        return sum(math.ceil(len(line) / (_WIDTH - _LABEL - 6)) for line in self.list_lines())
+
+
+def is_short(view: RunView) -> bool:
+    """Whether the run leaves the user nothing to repair, so that the short form says enough."""
+    finished = view.finished
+    return (
+        view.command == "deploy" and finished is not None and not finished.exit_code and not view.list_missing_domains()
+    )
+
+
+def write(
+    paper: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
+) -> None:
+    """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
+    addresses = _Section("Addresses", _list_addresses(finished))
+    if addresses.entries and any(step.kind == "cluster" for step in view.steps.values()):
+        addresses.entries.insert(0, "only pods resolve these names; `bevel-tui contract` needs no DNS")
+    changes, warnings = _Section("Changed", _list_changes(view)), _Section("Warnings", _list_warnings(view))
+    sections = [
+        _Section("Sandbox", _describe_simulation(view)),
+        changes,
+        _Section(
+            "Ledger",
+            [f"{glyph(choose_ledger_state(proof), unicode=paper.unicode)} {proof.summary}"]
+            if (proof := ledger(view.checks))
+            else [],
+        ),
+        _Section("Hosts", _describe_names(view, paper)),
+        _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
+        warnings,
+        addresses,
+        _Section("Preset", [saved] if saved else []),
+        _Section("Next", [step.command for step in steps]),
+    ]
+    for fewest in (3, 1, 0):
+        for section in (addresses, changes, warnings):
+            while len(section.entries) > fewest and sum(each.count_rows() for each in sections) > _ROWS:
+                section.entries.pop()
+                section.cut += 1
+    paper.line(*describe_verdict(paper, view, finished))
+    for section in sections:
+        for number, line in enumerate(section.list_lines()):
+            paper.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
+
+
+def _describe_names(view: RunView, paper: TextStream) -> list[str]:
+    state, sentence = state_answer(list_rows_by_origin(view.checks))
+    return [f"{glyph(state, unicode=paper.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
+
+
+def _describe_simulation(view: RunView) -> list[str]:
+    if not view.simulated:
+        return []
+    has_placeholders = any(step.applied is not None and step.applied.stand_in for step in view.steps.values())
+    return [f"simulated clusters{' and placeholder charts' if has_placeholders else ''}; no containers were started"]
+
+
+def _list_changes(view: RunView) -> list[str]:
+    effects = [notice.text for notice in view.notices if notice.is_effect]
+    actions = Counter(step.applied.action for step in view.steps.values() if step.applied is not None)
+    releases = ", ".join(f"{plural(count, 'release')} {_ACTIONS.get(name, name)}" for name, count in actions.items())
+    has_changed = any(
+        step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
+    )
+    return [releases or ("objects, but no release" if has_changed else "nothing"), *effects]
+
+
+def _list_warnings(view: RunView) -> list[str]:
+    """One entry for each kind of warning. A code leads to its remedy with `bevel-tui help CODE`."""
+    notices = [n.text for n in view.notices if n.level == "warning" and not n.is_effect and n.step is None]
+    checks = {
+        check.code or check.id: f"{check.target}: {check.summary} [{check.code or check.id}]"
+        for check in reversed(view.checks)
+        if check.status == "warning"
+    }
+    return [*reversed(checks.values()), *dict.fromkeys(notices)]
+
+
+def _list_addresses(finished: RunFinished) -> list[str]:
+    endpoints = [endpoint for endpoint in finished.endpoints if endpoint.is_main]
+    width = max((len(endpoint.organization) for endpoint in endpoints), default=0)
+    return [
+        f"{each.organization:<{width}}  {each.url}{'' if each.exposed else ' (inside the cluster)'}"
+        for each in endpoints
+    ]

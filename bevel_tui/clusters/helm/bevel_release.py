@@ -1,0 +1,139 @@
+"""The default source of ledger charts: the source archive of Bevel's release.
+
+Bevel's Helm repository does not have the charts of this release. GitHub does not promise the bytes of a source archive,
+so the digests cover the content of each chart, with its local subcharts. `tools/chart_digests.py` writes them to
+`bevel_release.json`. The cache holds only the charts, and they are checked again whenever they are read.
+"""
+
+from __future__ import annotations
+
+import json
+import threading
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache, partial
+from pathlib import Path
+
+from bevel_tui.clusters.helm.chart_archive import ArchiveSource, unpack
+from bevel_tui.clusters.helm.download import Cache, FetchError, get_with_progress
+from bevel_tui.records.chart_files import Tree, digest, pack
+from bevel_tui.records.errors import BevelError, Code
+
+PINS_FILE = Path(__file__).with_suffix(".json")
+
+
+@dataclass(frozen=True, slots=True)
+class Pin:
+    """A chart of the release.
+
+    `changed_templates` is None, unless running networks may have the chart from Bevel's Helm repository. Then it lists
+    the templates that differ there, although the version is the same.
+    """
+
+    version: str
+    digest: str
+    changed_templates: Sequence[str] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Release:
+    """A release of Bevel. `addresses` are URLs of its source archive, in the order to try them."""
+
+    tag: str
+    addresses: Sequence[str]
+    charts: Mapping[str, Pin]
+
+
+@cache
+def load_release() -> Release:
+    """Return the release that this version of bevel-tui installs."""
+    document = json.loads(PINS_FILE.read_bytes())
+    charts = {name: Pin(**fields) for name, fields in document["charts"].items()}
+    return Release(document["tag"], document["addresses"], charts)
+
+
+class BevelSource:
+    """The charts of the release, from the cache or else from a download. Several threads may call the methods at once.
+
+    `report` gets the progress of the download, as sentences.
+    """
+
+    def __init__(self, cache: Cache, report: Callable[[str], None]) -> None:
+        self._release = load_release()
+        self.label = f"archive:bevel-{self._release.tag}"
+        self._file_name = f"bevel-{self._release.tag}.tgz"
+        self._cache = cache
+        self._report = report
+        self._cache_lock, self._download_lock = threading.Lock(), threading.Lock()
+        self._cached: Mapping[str, Tree] | None = None
+        self._downloaded: Mapping[str, Tree] | BevelError | None = None
+
+    def is_cached(self) -> bool:
+        """Whether the cache had the charts at the first call, which takes some milliseconds. Never waits for a download."""
+        return bool(self._read_cache_once())
+
+    def read(self, name: str, version: str) -> Tree:
+        """Return a chart. Blocks. Raises LookupError, and BevelError(CHART_MISSING, CHART_DIFFERS) for the download."""
+        pin = self._release.charts.get(name)
+        if pin is None or pin.version != version:
+            raise LookupError(f"Bevel {self._release.tag} has no such chart")
+        if cached := self._read_cache_once():
+            return cached[name]
+        with self._download_lock:
+            if self._downloaded is None:
+                self._downloaded = self._download()
+        if isinstance(self._downloaded, BevelError):
+            raise self._downloaded
+        return self._downloaded[name]
+
+    def _read_cache_once(self) -> Mapping[str, Tree]:
+        with self._cache_lock:
+            if self._cached is None:
+                self._cached = self._read_cache()
+            return self._cached
+
+    def _read_cache(self) -> Mapping[str, Tree]:
+        """Return no charts if the file is missing or damaged, or if a chart differs."""
+        try:
+            files = unpack(self._cache.read(self._file_name) or b"")
+        except ValueError:
+            return {}
+        charts: dict[str, Tree] = {name: {} for name in self._release.charts}
+        for path, content in files.items():
+            name, _, inner_path = path.removeprefix("charts/").partition("/")
+            if name in charts and content is not None:
+                charts[name][inner_path] = content
+        return charts if all(digest(charts[name]) == pin.digest for name, pin in self._release.charts.items()) else {}
+
+    def _download(self) -> Mapping[str, Tree] | BevelError:
+        reasons: list[str] = []
+        code, message = Code.CHART_MISSING, f"The charts of Bevel {self._release.tag} could not be downloaded."
+        for address in self._release.addresses:
+            try:
+                charts = self._read_checked(ArchiveSource(address, partial(get_with_progress, address, self._report)))
+            except FetchError as error:
+                reasons.append(str(error))
+            except ValueError as error:
+                code, message = Code.CHART_DIFFERS, f"The download is not Bevel {self._release.tag}, and was not used."
+                reasons.append(f"{address}: {error}")
+            else:
+                files = {f"{name}/{path}": content for name, tree in charts.items() for path, content in tree.items()}
+                self._cache.write(self._file_name, pack(files, "charts"))
+                return charts
+        remedy = (
+            f"Check the connection and your proxy (HTTPS_PROXY). Or download {self._release.addresses[0]} on another "
+            "machine, and specify the file with --charts."
+        )
+        return BevelError(code, message, remedy=remedy, details=tuple(reasons))
+
+    def _read_checked(self, archive: ArchiveSource) -> dict[str, Tree]:
+        """Raises FetchError, and ValueError for the first chart that is missing or differs."""
+        charts: dict[str, Tree] = {}
+        for name, pin in self._release.charts.items():
+            try:
+                charts[name] = archive.read(name, pin.version)
+            except LookupError as error:
+                raise ValueError(f"chart {name} {pin.version}: {error.args[0]}") from None
+            if digest(charts[name]) != pin.digest:
+                raise ValueError(f"chart {name} {pin.version} has digest {digest(charts[name])}, not {pin.digest}")
+        return charts

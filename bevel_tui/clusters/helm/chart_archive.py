@@ -1,0 +1,134 @@
+"""Charts in a gzipped tar archive, such as the source archive of a Bevel release.
+
+The archive is unpacked into memory only. Its paths and links therefore cannot reach the file system, and an interrupted
+run leaves no files behind.
+"""
+
+from __future__ import annotations
+
+import gzip
+import io
+import posixpath
+import tarfile
+import threading
+import zlib
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from urllib.parse import unquote, urlsplit
+
+from bevel_tui.clusters.helm.chart_folders import is_chart_named
+from bevel_tui.clusters.helm.download import FetchError
+from bevel_tui.clusters.helm.subcharts import Dependency, gather
+from bevel_tui.records.chart_files import Tree, read_archive, read_metadata
+
+#: the source archive of Bevel v1.3.0 unpacks to 12 MB
+MAX_UNPACKED = 128 << 20
+
+#: path -> content; None for a link or a device
+Files = Mapping[str, bytes | None]
+
+
+def is_archive_url(url: str) -> bool:
+    """Whether a URL names an archive and not a Helm repository. GitHub's download host has ``/tar.gz/`` in the path."""
+    path = urlsplit(url).path
+    return path.endswith((".tar.gz", ".tgz")) or "/tar.gz/" in path
+
+
+def unpack(data: bytes) -> Files:
+    """Return the files of an archive. Raises ValueError if it is damaged, too large, or has a path outside itself."""
+    too_large = ValueError(f"it unpacks to more than {MAX_UNPACKED >> 20} MiB")
+    files: dict[str, bytes | None] = {}
+    size = 0
+    try:
+        # The limit applies before tarfile reads a header, which can have any size.
+        with gzip.GzipFile(fileobj=io.BytesIO(data)) as compressed:
+            plain = compressed.read(MAX_UNPACKED + 1)
+        if len(plain) > MAX_UNPACKED:
+            raise too_large
+        with tarfile.open(fileobj=io.BytesIO(plain), mode="r:") as tar:
+            for member in tar:
+                if member.name.startswith("/") or ".." in member.name.split("/"):
+                    raise ValueError(f"it contains {member.name!r}, which is outside the archive")
+                size += member.size  # a sparse file is larger than its bytes in the archive
+                if size > MAX_UNPACKED:
+                    raise too_large
+                if not member.isdir():
+                    content = tar.extractfile(member) if member.isfile() else None
+                    files[posixpath.normpath(member.name)] = None if content is None else content.read()
+    except (tarfile.TarError, OSError, EOFError, zlib.error) as error:
+        raise ValueError(f"it is not a complete gzipped tar archive ({error})") from None
+    return files
+
+
+class ArchiveSource:
+    """The charts in one archive, at any depth. All methods block; several threads may call them at once.
+
+    `load` returns the archive. It is called once, and may raise FetchError and OSError.
+    """
+
+    def __init__(self, place: str, load: Callable[[], bytes]) -> None:
+        self.label = f"archive:{place}"
+        self._load = load
+        self._lock = threading.Lock()
+        self._files: Files | Exception | None = None
+
+    def read(self, name: str, version: str) -> Tree:
+        """Return the chart with its local dependencies. Raises LookupError, FetchError, ValueError, OSError."""
+        other_versions: list[str] = []
+        for place, tree in self._find_charts(name):
+            chart_metadata = read_metadata(tree)
+            if chart_metadata["name"] != name:
+                continue
+            if chart_metadata["version"].removeprefix("v") == version.removeprefix("v"):
+                return gather(tree, partial(self._read_dependency, place))
+            other_versions.append(f"{place} is version {chart_metadata['version']}")
+        raise LookupError("; ".join(other_versions) or "it contains no chart with that name")
+
+    def manifest(self, path: str) -> bytes:
+        """Return a file of plain manifests, below the archive's top folder if it has one. Raises the errors of `read`."""
+        for name, content in self._unpack_once().items():
+            if content is not None and path in (name, name.partition("/")[2]):
+                return content
+        raise LookupError(f"it does not contain {path}")
+
+    def _unpack_once(self) -> Files:
+        with self._lock:
+            if self._files is None:
+                try:
+                    self._files = unpack(self._load())
+                except (FetchError, ValueError, OSError) as error:
+                    self._files = error
+            if isinstance(self._files, Exception):
+                raise self._files
+            return self._files
+
+    def _find_charts(self, name: str) -> Iterator[tuple[str, Tree]]:
+        """Yield the folders and packaged charts that may be the chart. A copy inside another chart comes after it."""
+        files = self._unpack_once()
+        for path in sorted(files, key=lambda path: (path.count("/"), path.endswith(".tgz"), path)):
+            folder, file_name = posixpath.split(path)
+            content = files[path]
+            if content is None:
+                continue
+            if file_name == "Chart.yaml" and is_chart_named(content, name):
+                yield folder, self._read_folder(folder)
+            elif file_name.startswith(f"{name}-") and file_name.endswith(".tgz"):
+                yield path, read_archive(content)
+
+    def _read_folder(self, folder: str) -> Tree:
+        prefix = f"{folder}/" if folder else ""
+        tree: Tree = {}
+        for path, content in self._unpack_once().items():
+            if not path.startswith(prefix):
+                continue
+            if content is None:
+                raise ValueError(f"{path} is a link or a device, which a chart in an archive cannot contain")
+            tree[path.removeprefix(prefix)] = content
+        return tree
+
+    def _read_dependency(self, place: str, dependency: Dependency) -> Tree:
+        folder = posixpath.normpath(posixpath.join(place, unquote(dependency.repository.removeprefix("file://"))))
+        tree = {} if place.endswith(".tgz") else self._read_folder(folder)  # a packaged chart has its own copy
+        if "Chart.yaml" not in tree:
+            raise LookupError(f"dependency {dependency.name} of {place} was not found at {folder}")
+        return tree

@@ -1,0 +1,98 @@
+"""Charts in a local folder: a Bevel checkout, or any folder that holds charts as folders or archives."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import unquote
+
+from bevel_tui.clusters.helm.subcharts import Dependency, gather
+from bevel_tui.records.chart_files import Tree, read_archive, read_folder, read_metadata
+
+#: where charts are searched below the given folder: in the folder itself, or at the places of a Bevel checkout
+_FOLDERS = (".", "*", "charts/*", "platforms/*/charts/*")
+_ARCHIVES = ("*.tgz", "*/*.tgz", "charts/*.tgz", "platforms/*/charts/*.tgz", "platforms/*/charts/*/*.tgz")
+
+_NAME = re.compile(rb"^name:[ \t]*['\"]?([A-Za-z0-9._-]+)", re.MULTILINE)
+
+
+def is_chart_named(chart_yaml: bytes, name: str) -> bool:
+    """Whether a Chart.yaml has this name. The file is not parsed, because a Bevel checkout has a hundred charts."""
+    return _NAME.findall(chart_yaml) == [name.encode()]
+
+
+class FolderSource:
+    """The charts below one folder. All methods block; call them in a thread."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root.expanduser().absolute()
+
+    @property
+    def label(self) -> str:
+        """Name of this source in events."""
+        return f"path:{self.root}"
+
+    def read(self, name: str, version: str) -> Tree:
+        """Return the chart with its local dependencies.
+
+        Raises LookupError that lists other versions found, ValueError, OSError.
+        """
+        if not self.root.is_dir():
+            raise LookupError(f"{self.root} is not a folder")
+        other_versions: list[str] = []
+        for place in self._find_places(name):
+            try:
+                tree = self._load_chart(place)
+            except ValueError as error:
+                raise ValueError(f"{place}: {error}") from None
+            chart_metadata = read_metadata(tree)
+            if chart_metadata["name"] != name:
+                continue
+            if chart_metadata["version"].removeprefix("v") != version.removeprefix("v"):
+                other_versions.append(f"{place} is version {chart_metadata['version']}")
+                continue
+            return gather(tree, lambda dependency, place=place: self._read_dependency(place, dependency))  # type: ignore[misc]
+        if other_versions:
+            raise LookupError("; ".join(other_versions))
+        raise LookupError(
+            f"{self.root} contains no chart with that name (searched in {', '.join((*_FOLDERS, '*.tgz'))})"
+        )
+
+    def manifest(self, path: str) -> bytes:
+        """Return a file of plain manifests below the root. Raises LookupError if the file does not exist, OSError."""
+        file = self.root / path
+        if not file.is_file():
+            raise LookupError(f"{file} does not exist")
+        return file.read_bytes()
+
+    def _find_places(self, name: str) -> Iterator[Path]:
+        """Yield each folder and archive that may hold the chart once, the most likely first."""
+        checked_places: set[Path] = set()
+        for pattern in _FOLDERS:
+            for folder in [self.root] if pattern == "." else sorted(self.root.glob(pattern)):
+                chart = folder / "Chart.yaml"
+                if folder not in checked_places and chart.is_file() and is_chart_named(chart.read_bytes(), name):
+                    checked_places.add(folder)
+                    yield folder
+        for pattern in _ARCHIVES:
+            for archive in sorted(self.root.glob(pattern)):
+                if archive not in checked_places and archive.name.startswith(f"{name}-"):
+                    checked_places.add(archive)
+                    yield archive
+
+    def _load_chart(self, place: Path) -> Tree:
+        if place.is_dir():
+            return read_folder(place, root=self.root)
+        return read_archive(place.read_bytes())
+
+    def _read_dependency(self, place: Path, dependency: Dependency) -> Tree:
+        """Return the chart that a ``file://`` dependency refers to. Raises LookupError."""
+        if not place.is_dir():
+            raise LookupError(f"archive {place} does not contain its dependency {dependency.name}")
+        folder = (place / unquote(dependency.repository.removeprefix("file://"))).resolve()
+        if not folder.is_relative_to(self.root.resolve()):
+            raise LookupError(f"dependency {dependency.name} of {place} is outside of {self.root}: {folder}")
+        if not (folder / "Chart.yaml").is_file():
+            raise LookupError(f"dependency {dependency.name} of {place} was not found at {folder}")
+        return read_folder(folder, root=self.root)

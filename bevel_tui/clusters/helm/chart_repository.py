@@ -1,0 +1,94 @@
+"""Charts of a Helm repository. Each archive is checked against the digest in the repository's index.yaml."""
+
+from __future__ import annotations
+
+import re
+import threading
+from typing import Any
+from urllib.parse import urljoin
+
+import yaml
+
+from bevel_tui.clusters.helm.download import Cache, FetchError, get, hide_credentials, sha256
+from bevel_tui.clusters.helm.subcharts import Dependency, gather
+from bevel_tui.records.chart_files import Tree, read_archive
+
+_HEX = re.compile(r"^(?:sha256:)?([0-9a-f]{64})$")
+
+
+class RepositorySource:
+    """One Helm repository. All methods block; call them in a thread. Several threads may call them at once."""
+
+    def __init__(self, url: str, *, cache: Cache) -> None:
+        self.url = url.rstrip("/") + "/"
+        self._cache = cache
+        self._lock = threading.Lock()
+        self._entries: dict[str, Any] | FetchError | None = None
+
+    @property
+    def label(self) -> str:
+        """Name of this source in events."""
+        return f"repo:{hide_credentials(self.url).rstrip('/')}"
+
+    def read(self, name: str, version: str) -> Tree:
+        """Return the chart.
+
+        Raises LookupError if the index does not list it, FetchError, ValueError for a damaged archive.
+        """
+        entry = self._find_entry(name, version)
+        urls = entry.get("urls") or ()
+        if not urls:
+            raise ValueError(f"the index of {hide_credentials(self.url)} has no URL for {name} {version}")
+        url = urljoin(self.url, str(urls[0]))
+        stated = _HEX.match(str(entry.get("digest") or ""))
+        data = self._cache.get(stated[1]) if stated else None
+        if data is None:
+            data = get(url)
+            if stated and sha256(data) != stated[1]:
+                raise ValueError(
+                    f"{hide_credentials(url)} has digest sha256:{sha256(data)}, but the repository's index lists sha256:{stated[1]}"
+                )
+            if stated:
+                self._cache.put(stated[1], data)
+        try:
+            return gather(read_archive(data), refuse_dependency)
+        except ValueError as error:
+            raise ValueError(f"{hide_credentials(url)}: {error}") from None
+
+    def _find_entry(self, name: str, version: str) -> dict[str, Any]:
+        versions = self._read_index().get(name) or []
+        for entry in versions:
+            if str(entry.get("version")).removeprefix("v") == version.removeprefix("v"):
+                matching_entry: dict[str, Any] = entry
+                return matching_entry
+        if versions:
+            other_versions = ", ".join(str(entry.get("version")) for entry in versions[:8])
+            raise LookupError(f"{hide_credentials(self.url)} has other versions of {name}: {other_versions}")
+        raise LookupError(f"{hide_credentials(self.url)} has no chart {name}")
+
+    def _read_index(self) -> dict[str, Any]:
+        """Return the entries of the index. It is downloaded once, so that a timeout occurs once and not for each chart."""
+        with self._lock:
+            if self._entries is None:
+                try:
+                    self._entries = self._download_index()
+                except FetchError as error:
+                    self._entries = error
+            if isinstance(self._entries, FetchError):
+                raise self._entries
+            return self._entries
+
+    def _download_index(self) -> dict[str, Any]:
+        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+        try:
+            document = yaml.load(get(self.url + "index.yaml"), loader)  # noqa: S506 - a safe loader
+        except yaml.YAMLError as error:
+            raise FetchError(f"{hide_credentials(self.url)}index.yaml is not valid YAML: {error}") from None
+        entries = document.get("entries") if isinstance(document, dict) else None
+        if not isinstance(entries, dict):
+            raise FetchError(f"{hide_credentials(self.url)}index.yaml is not a Helm repository index")
+        return entries
+
+
+def refuse_dependency(dependency: Dependency) -> Tree:
+    raise LookupError(f"the archive does not contain its dependency {dependency.name}")

@@ -1,0 +1,202 @@
+"""Driver for the helm CLI: one child process per operation.
+
+Cancelling sends SIGTERM. During install and upgrade, Helm then marks the release ``failed`` and exits. Uninstall and
+rollback do not handle the signal: they die and leave the release ``uninstalling`` or ``pending-rollback``. A process
+that still runs after `child_process.GRACE` seconds is killed, which leaves a release pending. The engine repairs all of
+these states at the next start.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import os
+import re
+import tempfile
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from bevel_tui.clusters.helm.child_process import child_environment, run_child, scratch_prefix, write_private
+from bevel_tui.clusters.helm.driver import Operation, Outcome
+from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
+from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
+from bevel_tui.records.errors import BevelError, Code
+
+#: oldest supported version: ``--labels`` came with 3.13, its fixes with 3.14
+OLDEST = (3, 14)
+#: the first version with ``--hide-notes``
+_HIDES_NOTES = (3, 16)
+
+_VERSION = re.compile(r"v?(\d+)\.(\d+)\.(\d+)\S*")
+_REVISION = re.compile(r"^REVISION: (\d+)$", re.MULTILINE)
+
+
+@dataclass(frozen=True, slots=True)
+class Version:
+    """A helm binary's version."""
+
+    major: int
+    minor: int
+    patch: int
+
+    def __str__(self) -> str:
+        return f"{self.major}.{self.minor}.{self.patch}"
+
+
+async def version_of(binary: Path, environ: Mapping[str, str]) -> Version:
+    """Ask a binary for its version. Raises BevelError(HELM_MISSING) if it is not Helm, or too old."""
+    with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as folder:
+        try:
+            code, out, err = await run_child(
+                [str(binary), "version", "--template", "{{.Version}}"],
+                child_environment(environ, Path(folder)),
+                limit=30,
+            )
+        except OSError as error:
+            raise BevelError(Code.HELM_MISSING, f"{binary} cannot be run: {error.strerror or error}.") from None
+        except TimeoutError:
+            raise BevelError(Code.HELM_MISSING, f"{binary} did not report its version within 30 s.") from None
+    match = _VERSION.search(out)
+    if code != 0 or match is None:
+        raise BevelError(Code.HELM_MISSING, f"{binary} is not Helm: its output is {one_line(out or err)[:200]!r}.")
+    version = Version(int(match[1]), int(match[2]), int(match[3]))
+    if (version.major, version.minor) < OLDEST:
+        raise BevelError(
+            Code.HELM_MISSING, f"{binary} is Helm {version}, but bevel-tui requires Helm 4, or Helm 3.14 or later."
+        )
+    return version
+
+
+class HelmCli:
+    """Runs one helm binary. Use `open` to create a driver."""
+
+    def __init__(self, binary: Path, version: Version, environ: Mapping[str, str]) -> None:
+        self.binary = binary
+        self.version = version
+        self.name = f"helm {version} ({binary})"
+        self._environ = dict(environ)
+
+    @classmethod
+    async def open(cls, binary: Path, *, environ: Mapping[str, str] | None = None) -> HelmCli:
+        """Return the driver for a binary.
+
+        `environ` (default: the environment of this process) must not hold secrets of a preset. Raises
+        BevelError(HELM_MISSING).
+        """
+        environ = os.environ if environ is None else environ
+        return cls(binary, await version_of(binary, environ), environ)
+
+    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+        """Carry out one operation; see `HelmDriver`."""
+        began = time.monotonic()
+        if cancel is not None and cancel.is_set():
+            return Outcome(ok=False, error="cancelled before it started", reason="cancelled")
+        with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
+            folder = Path(name)
+            with private_kubeconfig(operation, folder) as kubeconfig:
+                outcome = await self._carry_out(operation, folder, kubeconfig, cancel)
+                revision = outcome.revision
+                if outcome.ok and operation.verb == "rollback":
+                    revision = await self._newest_revision(operation, folder, kubeconfig)
+        return Outcome(
+            ok=outcome.ok,
+            revision=revision,
+            error=outcome.error,
+            reason=outcome.reason,
+            warnings=outcome.warnings,
+            seconds=time.monotonic() - began,
+        )
+
+    async def render(self, operation: Operation) -> str:
+        """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
+        with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
+            folder = Path(name)
+            arguments = ["template", operation.release, str(operation.chart), "--include-crds"]
+            arguments += ["--namespace", operation.namespace, *self._values_arguments(operation, folder)]
+            if operation.verb == "upgrade":
+                arguments.append("--is-upgrade")
+            code, out, err = await run_child([str(self.binary), *arguments], child_environment(self._environ, folder))
+        if code != 0:
+            error, _ = split_stderr(err)
+            raise BevelError(
+                Code.CHART_RENDER,
+                f"Chart {Path(str(operation.chart)).name} failed to render for {operation.release}: {error or one_line(err)}",
+            )
+        return out
+
+    # ------------------------------------------------------------ how
+
+    async def _carry_out(
+        self, operation: Operation, folder: Path, kubeconfig: Path, cancel: asyncio.Event | None
+    ) -> Outcome:
+        stopped = asyncio.Event()
+        code, out, err = await run_child(
+            [str(self.binary), *self._build_arguments(operation, folder, kubeconfig)],
+            child_environment(self._environ, folder),
+            cancel=cancel,
+            stopped=stopped,
+        )
+        error, warnings = split_stderr(err)
+        if code == 0:
+            revision = _REVISION.search(out)
+            return Outcome(ok=True, revision=int(revision[1]) if revision else None, warnings=warnings)
+        if stopped.is_set():
+            return Outcome(ok=False, error=error or "cancelled", reason="cancelled", warnings=warnings)
+        if code < 0:
+            return Outcome(
+                ok=False, error=error or f"helm was stopped by signal {-code}", reason="killed", warnings=warnings
+            )
+        error = error or "; ".join(warnings) or f"helm exited with code {code}"
+        return Outcome(ok=False, error=error, reason=reason_of(error), warnings=warnings)
+
+    def _build_arguments(self, operation: Operation, folder: Path, kubeconfig: Path) -> list[str]:
+        """Return the arguments after the binary. Secrets are only in the values file."""
+        verb = operation.verb
+        arguments: list[str] = [verb, operation.release]
+        if verb in {"install", "upgrade"}:
+            arguments += [str(operation.chart), *self._values_arguments(operation, folder)]
+            if (self.version.major, self.version.minor) >= _HIDES_NOTES:
+                arguments.append("--hide-notes")
+            if operation.labels:
+                arguments += ["--labels", ",".join(f"{key}={value}" for key, value in operation.labels.items())]
+        elif verb == "uninstall":
+            arguments += ["--ignore-not-found", "--cascade", "background"]
+        elif operation.revision is not None:
+            arguments.append(str(operation.revision))
+        arguments += ["--timeout", f"{operation.hook_timeout}s", *self._cluster_arguments(operation, kubeconfig)]
+        if not operation.keep_hooks:
+            arguments.append("--no-hooks")
+        if self.version.major >= 4:
+            # Helm waits for hooks only.
+            arguments.append("--wait=hookOnly")
+        return arguments
+
+    def _cluster_arguments(self, operation: Operation, kubeconfig: Path) -> list[str]:
+        cluster_options = ["--kubeconfig", str(kubeconfig), "--kube-context", operation.context]
+        return [*cluster_options, "--namespace", operation.namespace]
+
+    def _values_arguments(self, operation: Operation, folder: Path) -> list[str]:
+        # JSON is valid YAML and needs no quoting rules.
+        return ["--values", str(write_private(folder / "values.json", json.dumps(operation.values).encode()))]
+
+    async def _newest_revision(self, operation: Operation, folder: Path, kubeconfig: Path) -> int | None:
+        """Return the revision that a rollback created. `helm rollback` does not print it."""
+        arguments = [
+            "history",
+            operation.release,
+            "--max",
+            "1",
+            "--output",
+            "json",
+            *self._cluster_arguments(operation, kubeconfig),
+        ]
+        code, out, _ = await run_child(
+            [str(self.binary), *arguments], child_environment(self._environ, folder), limit=60
+        )
+        with contextlib.suppress(ValueError, KeyError, IndexError, TypeError):
+            if code == 0:
+                return int(json.loads(out)[-1]["revision"])
+        return None

@@ -1,0 +1,224 @@
+"""Downloads of charts: over HTTPS (plain HTTP on loopback only), limited in size and time, cached by digest."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import http.client
+import ipaddress
+import os
+import ssl
+import tempfile
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Callable, Mapping
+from email.message import Message
+from pathlib import Path
+from typing import IO, Any
+from urllib.parse import urlsplit, urlunsplit
+
+from bevel_tui import __version__, locations
+from bevel_tui.clusters.kube import proxies
+from bevel_tui.clusters.kube.tls import client_context
+
+TIMEOUT = 30.0
+#: the index.yaml of a large public repository has several MiB
+MAX_BYTES = 64 << 20
+#: seconds between two reports of a slow download
+REPORT_INTERVAL = 5.0
+
+
+class FetchError(Exception):
+    """A failed download.
+
+    `status` is the HTTP status and `headers` are those of the response; None if there was no response.
+    """
+
+    def __init__(self, message: str, *, status: int | None = None, headers: Message | None = None) -> None:
+        super().__init__(message)
+        self.status = status
+        self.headers = headers
+
+
+def is_loopback(host: str) -> bool:
+    """Whether a host name or address is loopback by its spelling. No name is resolved."""
+    if host == "localhost":
+        return True
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return False
+
+
+def is_allowed(url: str) -> bool:
+    """Whether a URL may be used: HTTPS for all hosts, plain HTTP for loopback only."""
+    parts = urlsplit(url)
+    return bool(parts.hostname) and (
+        parts.scheme == "https" or (parts.scheme == "http" and is_loopback(str(parts.hostname)))
+    )
+
+
+def hide_credentials(url: str) -> str:
+    """Return a URL without the parts that may be secret: user, password and query."""
+    parts = urlsplit(url)
+    host = parts.netloc.rpartition("@")[2]
+    return urlunsplit((parts.scheme, host, parts.path, "", ""))
+
+
+class _Redirects(urllib.request.HTTPRedirectHandler):
+    """Follows redirects, except to plain HTTP outside loopback."""
+
+    def redirect_request(
+        self, req: urllib.request.Request, fp: IO[bytes], code: int, msg: str, headers: Message, newurl: str
+    ) -> urllib.request.Request | None:
+        if not is_allowed(newurl):
+            raise FetchError(
+                f"{hide_credentials(req.full_url)} redirects to {hide_credentials(newurl)}, which does not use HTTPS",
+                status=code,
+            )
+        return super().redirect_request(req, fp, code, msg, headers, newurl)  # type: ignore[arg-type] # typeshed: HTTPMessage
+
+
+class _Proxies(urllib.request.ProxyHandler):
+    """Uses the same proxies as Helm. It selects the proxy again after each redirect."""
+
+    def __init__(self, context: ssl.SSLContext) -> None:
+        super().__init__({})
+        self._context = context
+
+    def http_open(self, req: urllib.request.Request) -> Any:
+        """Open the URL through its proxy. None means a direct connection."""
+        return self._through(req, "http")
+
+    def https_open(self, req: urllib.request.Request) -> Any:
+        """Open the URL through its proxy.
+
+        None means a direct connection, or the proxy that is already set on the request.
+        """
+        return self._through(req, "https")
+
+    def _through(self, req: urllib.request.Request, scheme: str) -> Any:
+        proxy = proxies.of_environment(req.full_url)
+        if proxy is None:
+            return None
+        if proxies.for_request(proxy) is not None:
+            return self.proxy_open(req, proxy, scheme)
+
+        def connection(host: str, *, timeout: float) -> http.client.HTTPConnection:
+            connection = (
+                http.client.HTTPSConnection(host, timeout=timeout, context=self._context)
+                if scheme == "https"
+                else http.client.HTTPConnection(host, timeout=timeout)
+            )
+            dial: Any = lambda address, seconds, _: proxies.dial(proxy, *address, timeout=seconds)  # noqa: E731
+            connection._create_connection = dial  # type: ignore[attr-defined] # http.client has no other way in
+            return connection
+
+        return urllib.request.HTTPSHandler().do_open(connection, req)  # type: ignore[arg-type]
+
+
+def get(
+    url: str,
+    *,
+    headers: Mapping[str, str] | None = None,
+    authorization: str | None = None,
+    progress: Callable[[int], None] | None = None,
+) -> bytes:
+    """Return the body of a URL. Blocks; call it in a thread. Raises FetchError.
+
+    `authorization` is sent to the named host only, not to the target of a redirect (such as a storage service).
+    `progress` is called with the number of bytes so far.
+    """
+    if not is_allowed(url):
+        raise FetchError(
+            f"{hide_credentials(url)} does not use HTTPS; bevel-tui accepts plain HTTP only for addresses on this machine"
+        )
+    request = urllib.request.Request(  # noqa: S310 - the scheme was checked
+        url, headers={"User-Agent": f"bevel-tui/{__version__}", **(headers or {})}
+    )
+    if authorization is not None:
+        request.add_unredirected_header("Authorization", authorization)
+    context = client_context()
+    opener = urllib.request.build_opener(_Proxies(context), _Redirects(), urllib.request.HTTPSHandler(context=context))
+    try:
+        with opener.open(request, timeout=TIMEOUT) as answer:
+            body = bytearray()
+            while len(body) <= MAX_BYTES and (block := answer.read1(1 << 16)):
+                body += block
+                if progress is not None:
+                    progress(len(body))
+            if answer.length and len(body) <= MAX_BYTES:
+                raise http.client.IncompleteRead(b"", answer.length)
+    except urllib.error.HTTPError as error:
+        with contextlib.closing(error):
+            raise FetchError(
+                f"{hide_credentials(url)} returned {error.code} {error.reason}",
+                status=error.code,
+                headers=error.headers,
+            ) from None
+    except urllib.error.URLError as error:
+        raise FetchError(f"{hide_credentials(url)} cannot be reached: {error.reason}") from None
+    except http.client.IncompleteRead:
+        raise FetchError(f"{hide_credentials(url)} ended the connection before the download was complete") from None
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        raise FetchError(f"{hide_credentials(url)} cannot be reached: {error}") from None
+    if len(body) > MAX_BYTES:
+        raise FetchError(f"{hide_credentials(url)} is larger than {MAX_BYTES >> 20} MiB")
+    return bytes(body)
+
+
+def get_with_progress(url: str, report: Callable[[str], None]) -> bytes:
+    """Like `get`. `report` gets a sentence at the start, and more while the download is slow."""
+    report(f"Downloading charts from {hide_credentials(url)}")
+    reported_at = time.monotonic()
+
+    def report_size(size: int) -> None:
+        nonlocal reported_at
+        if time.monotonic() - reported_at >= REPORT_INTERVAL:
+            reported_at = time.monotonic()
+            report(f"Downloading charts: {size / 1e6:.1f} MB so far")
+
+    return get(url, progress=report_size)
+
+
+def sha256(data: bytes) -> str:
+    """Hexadecimal SHA-256."""
+    return hashlib.sha256(data).hexdigest()
+
+
+class Cache:
+    """Downloaded archives. A file is replaced in one step, so several runs can share the folder."""
+
+    def __init__(self, folder: Path | None = None) -> None:
+        self._folder = folder
+
+    def get(self, digest: str) -> bytes | None:
+        """Return the archive with this SHA-256, or None if it is missing or damaged."""
+        data = self.read(f"sha256-{digest}.tgz")
+        return data if data is not None and sha256(data) == digest else None
+
+    def put(self, digest: str, data: bytes) -> None:
+        """Store an archive by its SHA-256."""
+        self.write(f"sha256-{digest}.tgz", data)
+
+    def read(self, name: str) -> bytes | None:
+        """Return a file, or None if it cannot be read. The caller must check the content."""
+        try:
+            return ((self._folder or locations.charts()) / name).read_bytes()
+        except OSError:
+            return None
+
+    def write(self, name: str, data: bytes) -> None:
+        """Store a file. Errors are ignored, because the cache is optional."""
+        path = (self._folder or locations.charts()) / name
+        with contextlib.suppress(OSError):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            handle, temporary = tempfile.mkstemp(dir=path.parent, prefix=path.name)
+            try:
+                with os.fdopen(handle, "wb") as out:
+                    out.write(data)
+                Path(temporary).replace(path)
+            except OSError:
+                Path(temporary).unlink(missing_ok=True)
+                raise

@@ -1,0 +1,104 @@
+"""Charts of an OCI registry.
+
+The source gets an anonymous token, the manifest and the chart layer, and checks the digest. API:
+https://github.com/opencontainers/distribution-spec. Helm's media types: https://helm.sh/docs/topics/registries.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+from urllib.parse import urlencode, urlsplit
+
+from bevel_tui.clusters.helm.chart_repository import refuse_dependency
+from bevel_tui.clusters.helm.download import Cache, FetchError, get, is_allowed, is_loopback, sha256
+from bevel_tui.clusters.helm.subcharts import gather
+from bevel_tui.records.chart_files import Tree, read_archive
+
+_MANIFEST = "application/vnd.oci.image.manifest.v1+json"
+_CHART = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
+_CHALLENGE = re.compile(r'(\w+)="([^"]*)"')
+_DIGEST = re.compile(r"^sha256:([0-9a-f]{64})$")
+
+
+class OciSource:
+    """Charts below one registry path: ``oci://host/path`` holds ``<path>/<chart>:<version>``. All methods block."""
+
+    def __init__(self, url: str, *, cache: Cache) -> None:
+        parts = urlsplit(url)
+        self.host = parts.netloc.rpartition("@")[2]
+        self.path = parts.path.strip("/")
+        self._cache = cache
+        scheme = "http" if is_loopback(parts.hostname or "") else "https"
+        self._base = f"{scheme}://{self.host}/v2"
+        self._tokens: dict[str, str] = {}
+
+    @property
+    def label(self) -> str:
+        """Name of this source in events."""
+        return f"oci://{self.host}/{self.path}".rstrip("/")
+
+    def read(self, name: str, version: str) -> Tree:
+        """Return the chart. Raises LookupError if it does not exist, FetchError, ValueError for a damaged one."""
+        repository = f"{self.path}/{name}".lstrip("/")
+        # Tags cannot contain "+". Helm replaces it with "_".
+        tag = version.replace("+", "_")
+        try:
+            manifest = json.loads(self._get_content(repository, f"manifests/{tag}", accept=_MANIFEST))
+        except FetchError as error:
+            if error.status in {401, 403, 404}:
+                raise LookupError(
+                    f"{self.label}/{name}:{tag} does not exist or is not public ({error.status})"
+                ) from None
+            raise
+        except ValueError as error:
+            raise ValueError(f"{self.label}/{name}:{tag}: the manifest is not valid JSON: {error}") from None
+        layers = manifest.get("layers") if isinstance(manifest, dict) else None
+        layer: dict[str, Any] = next((item for item in layers or () if item.get("mediaType") == _CHART), {})
+        stated = _DIGEST.match(str(layer.get("digest") or ""))
+        if stated is None:
+            raise ValueError(f"{self.label}/{name}:{tag} is not a Helm chart")
+        data = self._cache.get(stated[1])
+        if data is None:
+            data = self._get_content(repository, f"blobs/{stated[0]}")
+            if sha256(data) != stated[1]:
+                raise ValueError(
+                    f"{self.label}/{name}:{tag}: the layer has digest sha256:{sha256(data)}, not {stated[0]}"
+                )
+            self._cache.put(stated[1], data)
+        try:
+            return gather(read_archive(data), refuse_dependency)
+        except ValueError as error:
+            raise ValueError(f"{self.label}/{name}:{tag}: {error}") from None
+
+    def _get_content(self, repository: str, what: str, *, accept: str = "*/*") -> bytes:
+        url = f"{self._base}/{repository}/{what}"
+        token = self._tokens.get(repository)
+        try:
+            return get(url, headers={"Accept": accept}, authorization=token and f"Bearer {token}")
+        except FetchError as error:
+            challenge = str(error.headers.get("WWW-Authenticate") or "") if error.headers else ""
+            if error.status != 401 or token is not None or not challenge.lower().startswith("bearer "):
+                raise
+            self._tokens[repository] = self._get_token(challenge, repository)
+        return get(url, headers={"Accept": accept}, authorization=f"Bearer {self._tokens[repository]}")
+
+    def _get_token(self, challenge: str, repository: str) -> str:
+        """Get an anonymous token from the address in the registry's challenge. Raises FetchError."""
+        challenge_fields = dict(_CHALLENGE.findall(challenge))
+        realm = challenge_fields.get("realm", "")
+        if not is_allowed(realm):
+            raise FetchError(f"{self.host} refers to a token service at {realm!r}, which does not use HTTPS")
+        query = {
+            "service": challenge_fields.get("service", self.host),
+            "scope": challenge_fields.get("scope", f"repository:{repository}:pull"),
+        }
+        try:
+            answer = json.loads(get(f"{realm}?{urlencode(query)}"))
+        except ValueError:
+            answer = None
+        token = (answer.get("token") or answer.get("access_token")) if isinstance(answer, dict) else None
+        if not token:
+            raise FetchError(f"{self.host} did not return an anonymous token for {repository}", status=401)
+        return str(token)

@@ -1,0 +1,108 @@
+"""Private copy of a chart for one installation: dependencies included, patched, with handed-off files in place.
+
+Each installation needs a new copy, because handed-off files are stored in the chart. The copy is one archive in a
+private folder that the caller removes.
+
+A patch that does not find the expected text stops the installation, because an unpatched chart would differ from the plan.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
+
+from bevel_tui.clusters.helm.large_numbers import default_digits
+from bevel_tui.clusters.helm.source_chart import SourceChart
+from bevel_tui.clusters.helm.subcharts import normalise
+from bevel_tui.platforms.common.pod_policy import POD_POLICY
+from bevel_tui.platforms.patch_catalogue import load_patches
+from bevel_tui.records.chart_files import Tree, UnexpectedError, pack, read_metadata
+from bevel_tui.records.errors import BevelError, Code
+
+
+def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
+    """Return the chart with the named patches.
+
+    Raises BevelError(CHART_RENDER) if a patch does not fit, KeyError if unknown.
+    """
+    patched = dict(tree)
+    for name in _order_patches(names):
+        try:
+            patched = load_patches()[name].apply(patched)
+        except UnexpectedError as error:
+            chart_metadata = read_metadata(tree)
+            raise BevelError(
+                Code.CHART_RENDER,
+                f"Chart {chart_metadata['name']} {chart_metadata['version']} differs from what patch {name} expects: "
+                f"{error}.",
+                remedy="The chart source is probably not Bevel v1.3.0.",
+            ) from None
+    return patched
+
+
+def _order_patches(names: Iterable[str]) -> list[str]:
+    """Keep the order, but put predecessors first. The pod policy is last, so that it sees the pods that others add."""
+    listed = sorted(names, key=lambda name: name == POD_POLICY)
+    ordered: list[str] = []
+
+    def add_patch(name: str) -> None:
+        if name in listed and name not in ordered:
+            for predecessor in load_patches()[name].after:
+                add_patch(predecessor)
+            ordered.append(name)
+
+    for name in listed:
+        add_patch(name)
+    return ordered
+
+
+@dataclass(frozen=True, slots=True)
+class PreparedChart:
+    """An archive for Helm.
+
+    `digest` is that of the source chart with its dependencies, without patches and handed-off files, so that it can be
+    pinned and compared.
+    """
+
+    path: Path
+    digest: str
+    source: str
+    version: str
+    name: str
+    is_placeholder: bool = False
+
+
+def prepare(
+    chart: SourceChart, folder: Path, *, files: Mapping[str, bytes] | None = None, patches: Sequence[str] = ()
+) -> PreparedChart:
+    """Write the archive into `folder` (mode 0700, the run's own folder). Blocks for some milliseconds.
+
+    `files` maps paths in the chart (``files/genesis.json``) to contents. Generated charts need no patch: their
+    manifests come from the same step. Raises BevelError(CHART_RENDER) if a patch does not fit.
+    """
+    tree = corrected_content(chart, patches)
+    for path, content in (files or {}).items():
+        parts = PurePosixPath(path).parts
+        if not parts or path.startswith("/") or ".." in parts or parts[0] in {"templates", "charts", "crds"}:
+            raise ValueError(f"{path!r} is not a valid path for a handoff file")
+        tree[path] = content
+    archive = folder / f"{chart.name}-{chart.version}.tgz"
+    handle = os.open(archive, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
+    with os.fdopen(handle, "wb") as out:
+        out.write(pack(tree, chart.name))
+    return PreparedChart(archive, chart.digest, chart.source, chart.version, chart.name, chart.is_placeholder)
+
+
+def corrected_content(chart: SourceChart, patches: Sequence[str]) -> Tree:
+    """Return a chart's content as Helm gets it: patched, and with the large numbers of its default values as digits.
+
+    Raises BevelError(CHART_RENDER) if a patch does not fit.
+    """
+    try:
+        tree = default_digits(normalise(chart.tree))
+    except ValueError as error:
+        raise BevelError(Code.CHART_RENDER, f"Chart {chart.name} {chart.version} of {chart.source}: {error}") from None
+    is_generated = chart.is_placeholder or chart.source == "own"  # from manifests that have the changes already
+    return apply_patches(tree, patches) if patches and not is_generated else tree

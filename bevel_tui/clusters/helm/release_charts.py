@@ -1,0 +1,126 @@
+"""Charts of one run: finds the chart of each release step once, and prepares a copy for each installation.
+
+The engine uses this class as its `Charts`. It selects the source per cluster, because a network may have simulated and
+real clusters, and a real cluster must never get a placeholder chart. A simulated cluster causes no download: unless a source is
+named, it gets Bevel's charts from the cache, or placeholder charts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+
+from bevel_tui.clusters.helm import bevel_release
+from bevel_tui.clusters.helm.chart_sources import ChartLocator, Choice, choose
+from bevel_tui.clusters.helm.generated_charts import chart_of
+from bevel_tui.clusters.helm.private_copy import corrected_content, prepare
+from bevel_tui.clusters.helm.source_chart import SourceChart
+from bevel_tui.network.model import Charts, ChartSource
+from bevel_tui.records.chart_files import digest
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.located_chart import Located
+from bevel_tui.records.objects import Object
+from bevel_tui.records.steps import ReleaseStep
+
+
+class ReleaseCharts:
+    """Charts for the release steps of a run.
+
+    `ledger` and `gateways` are the sources from the command line, `preset` those from the preset. `simulated` says for
+    each cluster, by name, whether it is simulated. `manifests` returns the manifests that a step's chart renders, in
+    reduced form (`plan.chart_manifests`). `placeholders` requests placeholders for all releases; clusters that are not
+    simulated refuse them.
+    """
+
+    def __init__(
+        self,
+        *,
+        manifests: Callable[[ReleaseStep], Sequence[Object]],
+        simulated: Mapping[str, bool],
+        ledger: ChartSource | None = None,
+        gateways: ChartSource | None = None,
+        preset: Charts | None = None,
+        placeholders: bool = False,
+        locator: ChartLocator | None = None,
+    ) -> None:
+        self._manifests = manifests
+        self._simulated = simulated
+        self._override = {"ledger": ledger, "gateways": gateways}
+        self._preset = {
+            "ledger": preset.ledger if preset is not None else None,
+            "gateways": preset.gateways if preset is not None else None,
+        }
+        self._placeholders = placeholders
+        self._locator = locator or ChartLocator()
+        self._keeps_placeholders = False
+        self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}
+
+    def report_to(self, report: Callable[[str], None]) -> None:
+        """Send the progress of downloads to `report`, as sentences."""
+        self._locator.report = report
+
+    def keep_placeholders(self) -> None:
+        """Use placeholder charts on simulated clusters even if Bevel's charts are cached."""
+        self._keeps_placeholders = True
+
+    def uses_cache(self, step: ReleaseStep) -> bool:
+        """Whether a release on a simulated cluster gets Bevel's cached chart in place of a placeholder."""
+        if (
+            step.origin != "ledger"
+            or self._placeholders
+            or self._keeps_placeholders
+            or self._choose(step) != "stand-in"
+        ):
+            return False
+        return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
+
+    def _choose(self, step: ReleaseStep) -> Choice:
+        simulated = self._simulated.get(step.cluster, False)
+        return choose(override=self._override[step.origin], preset=self._preset[step.origin], simulated=simulated)
+
+    async def chart(self, step: ReleaseStep) -> SourceChart:
+        """Return the chart of a release. Raises BevelError: CHART_MISSING, CHART_DIFFERS, STAND_IN_REFUSED."""
+        if step.origin == "own":
+            return chart_of(step.chart, step.chart_version, self._manifests(step), origin="own")
+        choice: Choice = "stand-in" if self._placeholders else self._choose(step)
+        if self.uses_cache(step):
+            choice = "public"
+        if choice != "stand-in":
+            return await self._locator.find(step.chart, step.chart_version, choice)
+        if not self._simulated.get(step.cluster, False):
+            raise BevelError(
+                Code.STAND_IN_REFUSED,
+                f"Release {step.namespace}/{step.release} would use a placeholder chart in cluster {step.cluster}, "
+                "which is not simulated.",
+            )
+        return chart_of(step.chart, step.chart_version, self._manifests(step))
+
+    async def locate(self, step: ReleaseStep) -> Located:
+        """Find the chart of a release. Raises the same errors as `chart`."""
+        chart = await self.chart(step)
+        return Located(chart.digest, chart.source, chart.version, chart.is_placeholder)
+
+    async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
+        """Write a private archive into `folder` (mode 0700), patched and with `files` in place. Return its path.
+
+        Raises the same errors as `chart`, and BevelError(CHART_RENDER) if a patch does not fit.
+        """
+        chart = await self.chart(step)
+        prepared = await asyncio.to_thread(prepare, chart, folder, files=files, patches=step.patches)
+        return prepared.path
+
+    async def digest_patched(self, step: ReleaseStep) -> str:
+        """Return the digest of a chart with its patches. Raises the same errors as `prepare`."""
+        chart = await self.chart(step)
+        if chart.is_placeholder or step.origin == "own" or not step.patches:
+            return chart.digest
+        key = (chart.digest, step.patches)
+        if key not in self._patched_digests:
+            self._patched_digests[key] = digest(await asyncio.to_thread(corrected_content, chart, step.patches))
+        return self._patched_digests[key]
+
+    async def tree(self, step: ReleaseStep) -> Mapping[str, bytes]:
+        """Return the content of the same copy by path, without handed-off files. Raises the same errors as `prepare`."""
+        chart = await self.chart(step)
+        return await asyncio.to_thread(corrected_content, chart, step.patches)

@@ -1,0 +1,85 @@
+"""Values of an installed release, from Helm's release record.
+
+The values may contain passwords. Callers keep them in memory and neither show nor store them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from bevel_tui.clusters.helm.release_records import unpacked, unreadable_record
+from bevel_tui.records.argocd import MANAGER, TRACKING
+from bevel_tui.records.objects import Object, get_metadata
+
+FLUX = "Flux"
+#: label with the name of the HelmRelease
+FLUX_NAME = "helm.toolkit.fluxcd.io/name"
+#: label or annotation that a GitOps program sets on the objects it applies -> name of the program
+#: [helm-controller: postrender/origin_labels.go; Argo CD: resource tracking]
+_MANAGERS = {FLUX_NAME: FLUX, TRACKING: MANAGER}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RevisionValues:
+    """One revision of a release. `given` are the values that Helm got, `defaults` those of the chart."""
+
+    name: str
+    namespace: str
+    chart: str
+    chart_version: str
+    given: Mapping[str, Any] = field(repr=False)
+    defaults: Mapping[str, Any] = field(repr=False)
+    #: the program that applies the release from a Git repository; empty if none is known
+    manager: str = ""
+    #: its objects and hooks as YAML; empty without a record of Helm
+    manifest: str = field(default="", repr=False)
+
+    @property
+    def values(self) -> dict[str, Any]:
+        """Return the values that templates read: `given` merged over `defaults`."""
+        return merge_values(self.defaults, self.given)
+
+
+def running(secret: Object) -> RevisionValues:
+    """Return the revision in a Secret of Helm. Raises ValueError if the Secret holds none, or a damaged one."""
+    release = unpacked(secret)
+    try:
+        chart = release.get("chart") or {}
+        chart_metadata = get_metadata(chart)
+        return RevisionValues(
+            name=str(release["name"]),
+            namespace=str(release.get("namespace") or get_metadata(secret).get("namespace") or ""),
+            chart=str(chart_metadata.get("name") or ""),
+            chart_version=str(chart_metadata.get("version") or ""),
+            given=release.get("config") or {},
+            defaults=chart.get("values") or {},
+            manager=next((name for mark, name in _MANAGERS.items() if mark in str(release.get("manifest"))), ""),
+            manifest="\n---\n".join(str(one.get("manifest") or "") for one in (release, *(release.get("hooks") or ()))),
+        )
+    except (KeyError, AttributeError) as error:
+        raise unreadable_record(secret, error) from None
+
+
+def merge_values(under: Mapping[str, Any], over: Mapping[str, Any]) -> dict[str, Any]:
+    """Merge two trees of values as Helm does: mappings key by key, other values replaced. Null removes a default."""
+    merged = dict(under)
+    for key, value in over.items():
+        below = merged.get(key)
+        if value is None:
+            merged.pop(key, None)
+        elif isinstance(value, Mapping) and isinstance(below, Mapping):
+            merged[key] = merge_values(below, value)
+        else:
+            merged[key] = value
+    return merged
+
+
+def nest_value(path: str, leaf: Any) -> dict[str, Any]:
+    """The value tree that has `leaf` at a dotted path and nothing else. A dot that belongs to a key follows a backslash."""
+    for key in reversed(re.split(r"(?<!\\)\.", path)):
+        leaf = {key.replace("\\.", "."): leaf}
+    value_tree: dict[str, Any] = leaf
+    return value_tree

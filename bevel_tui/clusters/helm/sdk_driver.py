@@ -1,0 +1,156 @@
+"""Driver for the Helm SDK, which runs in processes of its own (`sdk_process`).
+
+There are three reasons for them: after an in-process cancel the SDK continues to apply objects, a fork after the import
+hangs, and Kubernetes takes the field manager from the name of the process. The child is started as ``helm``, so that
+releases have the same field manager with both drivers.
+
+Install and upgrade cancel cleanly: the release is ``failed`` and no further object is applied. Uninstall and rollback
+cannot be cancelled. They are killed after `child_process.GRACE` seconds, which leaves the release ``uninstalling`` or
+``pending-rollback``, as with the CLI.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import importlib.metadata
+import importlib.util
+import json
+import os
+import time
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from bevel_tui.clusters.helm.driver import Operation, Outcome, Reason
+from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
+from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
+from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
+from bevel_tui.records.errors import BevelError, Code
+
+_PACKAGE = "helm-python-sdk"
+#: Helm version in each release of the SDK. To ask the SDK, it must be loaded, which takes 80 MB of memory.
+_HELM = {"0.2.2": "4.2.3"}
+
+
+def is_available() -> bool:
+    """Whether the SDK is installed. It is not imported, so a broken library causes an error in the first operation."""
+    return importlib.util.find_spec("helm_python") is not None
+
+
+class HelmWorker:
+    """Runs the SDK. `environ` (default: the environment of this process) must not hold secrets of a preset."""
+
+    def __init__(self, *, environ: Mapping[str, str] | None = None) -> None:
+        self._processes = SdkProcesses(dict(os.environ if environ is None else environ))
+        try:
+            version = importlib.metadata.version(_PACKAGE)
+        except importlib.metadata.PackageNotFoundError:
+            version = "(unknown version)"
+        helm = _HELM.get(version)
+        self.name = f"{_PACKAGE} {version}" + (f" (Helm {helm})" if helm else "")
+
+    async def run(self, operation: Operation, *, cancel: asyncio.Event | None = None) -> Outcome:
+        """Carry out one operation; see `HelmDriver`. Raises BevelError(HELM_MISSING) if the SDK cannot be loaded."""
+        began = time.monotonic()
+        if cancel is not None and cancel.is_set():
+            return Outcome(ok=False, error="cancelled before it started", reason="cancelled")
+        request = {
+            "verb": operation.verb,
+            "release": operation.release,
+            "namespace": operation.namespace,
+            "context": operation.context,
+            "chart": None if operation.chart is None else str(operation.chart),
+            "values": operation.values,
+            "labels": dict(operation.labels),
+            "hook_timeout": operation.hook_timeout,
+            "keep_hooks": operation.keep_hooks,
+            "revision": operation.revision,
+        }
+        async with self._processes.use() as process:
+            with private_kubeconfig(operation, process.folder) as kubeconfig:
+                reply, warnings, killed = await self._ask_process(
+                    process, {**request, "kubeconfig": str(kubeconfig)}, cancel
+                )
+                # client-go keeps the credentials of plugins as long as the process, even if they have expired
+                process.is_reusable = process.is_reusable and not _has_login_plugin(kubeconfig)
+        seconds = time.monotonic() - began
+        if reply is None:
+            is_cancelled = cancel is not None and cancel.is_set()
+            error = (
+                "killed because it did not stop after it was cancelled"
+                if is_cancelled
+                else "the Helm process exited unexpectedly"
+            )
+            reason: Reason = "cancelled" if is_cancelled and killed else "killed"
+            return Outcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
+        if reply["ok"]:
+            return Outcome(ok=True, revision=reply["revision"], warnings=warnings, seconds=seconds)
+        error = one_line(reply["error"])
+        reason = "cancelled" if reply.get("cancelled") else _reason_of(reply, error)
+        return Outcome(ok=False, error=error, reason=reason, warnings=warnings, seconds=seconds)
+
+    async def render(self, operation: Operation) -> str:
+        """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
+        request = {
+            "verb": "render",
+            "release": operation.release,
+            "namespace": operation.namespace,
+            "chart": str(operation.chart),
+            "values": operation.values,
+            "upgrade": operation.verb == "upgrade",
+        }
+        async with self._processes.use() as process:
+            reply, warnings, _ = await self._ask_process(process, request, None)
+        if reply is not None and reply["ok"]:
+            return str(reply["manifest"])
+        error = (
+            one_line(reply["error"])
+            if reply is not None
+            else "; ".join(warnings) or "the Helm process exited unexpectedly"
+        )
+        raise BevelError(
+            Code.CHART_RENDER,
+            f"Chart {Path(str(operation.chart)).name} failed to render for {operation.release}: {error}",
+        )
+
+    async def _ask_process(
+        self, process: SdkProcess, request: Mapping[str, Any], cancel: asyncio.Event | None
+    ) -> tuple[dict[str, Any] | None, tuple[str, ...], bool]:
+        """Send one request.
+
+        Returns (reply, or None if the process died; warnings; whether the process was killed after `cancel`).
+        """
+        out, err, killed = await process.ask(json.dumps(request).encode() + b"\n", cancel)
+        error, warnings = split_stderr(err.decode(errors="replace"))
+        with contextlib.suppress(ValueError):
+            reply = json.loads(out)
+            if reply.get("kind") in {"HelmLibraryError", "ModuleNotFoundError"}:
+                raise BevelError(
+                    Code.HELM_MISSING, f"helm-python-sdk cannot be loaded on this machine: {one_line(reply['error'])}"
+                )
+            return reply, warnings, killed
+        return None, (*warnings, *([error] if error else [])), killed
+
+
+def _has_login_plugin(kubeconfig: Path) -> bool:
+    """Whether a user in a private kubeconfig logs in with a plugin. True if the file is not a private one."""
+    try:
+        users = json.loads(kubeconfig.read_text(encoding="utf-8")).get("users") or ()
+        return any((entry.get("user") or {}).keys() & {"exec", "auth-provider"} for entry in users)
+    except (OSError, ValueError, AttributeError):
+        return True
+
+
+def _reason_of(reply: Mapping[str, Any], error: str) -> Reason:
+    """Return the reason of an error. The SDK's error class is used where the message alone is ambiguous."""
+    kind = reply.get("kind")
+    if kind in {"HelmChartLoadError", "HelmChartInvalidError", "HelmValuesError", "HelmRenderError"}:
+        return "render"
+    text_reason = reason_of(error)
+    if kind == "HelmKubeError" and text_reason == "other":
+        return "api"
+    if kind == "HelmCancelledError" and text_reason == "other":
+        # The driver did not cancel, so the timeout for hooks expired.
+        return "hook"
+    return text_reason

@@ -1,0 +1,437 @@
+"""Kubernetes client for one cluster and one context: plain JSON in and out. Every error is an `ApiError`.
+
+The client uses JSON trees, as the objects of charts do. Typed models would take most of the start-up time and reject
+objects that servers accept. Every request goes to the named context, never to the kubeconfig's current context.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import random
+from collections.abc import AsyncIterator, Sequence
+from contextlib import AbstractAsyncContextManager
+from typing import Any, Literal
+
+from bevel_tui.clusters.kube import exec_streams, transport
+from bevel_tui.clusters.kube.contexts import Kubeconfig, read
+from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
+from bevel_tui.clusters.kube.exec_streams import ExecStream
+from bevel_tui.clusters.kube.transport import ApiError, Transport, read_refusal
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
+from bevel_tui.records.kubernetes.kinds import Resource, known_resource, url_prefix
+from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.steps import ObjectRef
+
+__all__ = ["ApiError", "KubeClient", "ref_of"]
+
+#: alias, because `list` is a method inside the client
+Objects = list[dict[str, Any]]
+PatchType = Literal["merge", "json", "strategic", "apply"]
+_PATCH = {
+    "merge": "application/merge-patch+json",
+    "json": "application/json-patch+json",
+    "strategic": "application/strategic-merge-patch+json",
+    "apply": "application/apply-patch+yaml",
+}
+#: API servers can return only the metadata of objects, in lists and in watches (meta.k8s.io/v1)
+_METADATA = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
+_METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+
+
+def ref_of(obj: Object) -> ObjectRef:
+    """Return the reference of an object given as JSON."""
+    meta = get_metadata(obj)
+    return ObjectRef(obj["apiVersion"], obj["kind"], meta.get("name", ""), meta.get("namespace"))
+
+
+class KubeClient(Transport):
+    """Client for one cluster.
+
+    Create it with `connect` and close it with `close`, or use it as an async context manager.
+    """
+
+    def __init__(self, context: str, kubeconfig: Kubeconfig, credentials: Credentials) -> None:
+        super().__init__(context, kubeconfig, credentials)
+        self._discovered: dict[tuple[str, str], Resource] = {}
+
+    @classmethod
+    async def connect(cls, context: str, kubeconfig: str | None = None, *, verify: bool = True) -> KubeClient:
+        """Open a cluster. With `verify`, request its version once, so that an unusable cluster is detected immediately.
+
+        Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE or ACCESS_DENIED.
+        """
+        merged = read(kubeconfig)
+        client = cls(context, merged, await load_credentials(merged, context))
+        if verify:
+            try:
+                await client.version()
+            except ApiError as error:
+                await client.close()
+                raise client.unusable(error) from None
+            except BaseException:  # also a cancellation: the caller never gets the client to close it
+                await client.close()
+                raise
+        return client
+
+    def unusable(self, error: ApiError) -> BevelError:
+        """Return the error to show to the user when `error` makes this cluster unusable."""
+        if error.status in {401, 403}:
+            return BevelError(
+                Code.ACCESS_DENIED,
+                f"Access to the cluster in context {self.context!r} was denied: {error.message}",
+                remedy="Log in again, or use a context whose user has the required permissions.",
+                details=(f"HTTP {error.status}",),
+            )
+        return BevelError(
+            Code.CLUSTER_UNREACHABLE,
+            f"The cluster in context {self.context!r} ({self.server}) cannot be reached: {error.message}",
+        )
+
+    async def __aenter__(self) -> KubeClient:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    # ------------------------------------------------------------ objects
+
+    async def version(self) -> dict[str, Any]:
+        """Return the server's version document (``gitVersion``...)."""
+        answer: dict[str, Any] = await self.request("GET", "/version", seconds=transport.FIRST_ANSWER)
+        return answer
+
+    async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
+        """Return an object, or None if the object, its namespace or its kind does not exist."""
+        try:
+            answer: dict[str, Any] = await self.request("GET", await self.path(ref))
+        except ApiError as error:
+            if error.status == 404:
+                return None
+            raise
+        return answer
+
+    async def list(
+        self,
+        api_version: str,
+        kind: str,
+        namespace: str | None = None,
+        *,
+        labels: str | None = None,
+        fields: str | None = None,
+    ) -> Objects:
+        """Return all objects of a kind, in all namespaces if none is given. Each has apiVersion and kind."""
+        items, _ = await self._list(api_version, kind, namespace, labels, fields)
+        return items
+
+    async def create(self, obj: Object) -> dict[str, Any]:
+        """Create an object. Raises ApiError 409 with reason AlreadyExists if it exists."""
+        answer: dict[str, Any] = await self.request(
+            "POST", await self.path(ref_of(obj), named=False), body=obj, query={"fieldManager": self.manager}
+        )
+        return answer
+
+    async def try_create(self, obj: Object) -> dict[str, Any]:
+        """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
+        query = {"fieldManager": self.manager, "dryRun": "All"}
+        answer: dict[str, Any] = await self.request(
+            "POST", await self.path(ref_of(obj), named=False), body=obj, query=query
+        )
+        return answer
+
+    async def try_patch(self, ref: ObjectRef, body: Any) -> None:
+        """Like `patch` with a merge patch, as a dry run."""
+        query = {"fieldManager": self.manager, "dryRun": "All"}
+        await self.request("PATCH", await self.path(ref), body=body, query=query, content_type=_PATCH["merge"])
+
+    async def apply(self, obj: Object, *, force: bool = False, manager: str | None = None) -> dict[str, Any]:
+        """Apply an object with server-side apply, as this client's field manager unless another one is named."""
+        query = {"fieldManager": manager or self.manager, "force": "true" if force else "false"}
+        answer: dict[str, Any] = await self.request(
+            "PATCH", await self.path(ref_of(obj)), body=obj, query=query, content_type=_PATCH["apply"]
+        )
+        return answer
+
+    async def replace(self, obj: Object, *, subresource: str | None = None) -> dict[str, Any]:
+        """Replace an object. If metadata.resourceVersion is set and the object has changed since, raises ApiError 409."""
+        path = await self.path(ref_of(obj))
+        answer: dict[str, Any] = await self.request("PUT", _add_subresource(path, subresource), body=obj)
+        return answer
+
+    async def patch(
+        self, ref: ObjectRef, body: Any, *, kind: PatchType = "merge", subresource: str | None = None
+    ) -> dict[str, Any]:
+        """Patch an object or its subresource (``status``, ``scale``)."""
+        query = {"fieldManager": self.manager}
+        answer: dict[str, Any] = await self.request(
+            "PATCH",
+            _add_subresource(await self.path(ref), subresource),
+            body=body,
+            query=query,
+            content_type=_PATCH[kind],
+        )
+        return answer
+
+    async def delete(
+        self,
+        ref: ObjectRef,
+        *,
+        propagation: Literal["Background", "Foreground", "Orphan"] = "Background",
+        uid: str | None = None,
+    ) -> bool:
+        """Delete an object; with `uid`, only the object that has it. Return False if the object did not exist."""
+        body: dict[str, Any] = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": propagation}
+        if uid:
+            body["preconditions"] = {"uid": uid}
+        try:
+            await self.request("DELETE", await self.path(ref), body=body)
+        except ApiError as error:
+            if error.status == 404:
+                return False
+            raise
+        return True
+
+    async def logs(
+        self,
+        namespace: str,
+        pod: str,
+        container: str,
+        *,
+        previous: bool = False,
+        tail: int = 50,
+        since: int | None = None,
+        size: int | None = None,
+        timestamps: bool = False,
+    ) -> tuple[str, ...]:
+        """Return the last `tail` log lines of a container; empty if there are none, or the pod or container is gone.
+
+        `since` limits them to the last seconds, `size` to a number of bytes. With `timestamps`, each line begins with its
+        time (RFC 3339).
+        """
+        query = {"container": container, "tailLines": str(tail), "previous": "true" if previous else "false"}
+        query |= {"sinceSeconds": str(since)} if since else {}
+        query |= {"limitBytes": str(size)} if size else {}
+        query |= {"timestamps": "true"} if timestamps else {}
+        try:
+            text = await self.request("GET", f"/api/v1/namespaces/{namespace}/pods/{pod}/log", query=query, raw=True)
+        except ApiError as error:
+            if error.status in {400, 404}:
+                return ()
+            raise
+        # A kubelet that has already removed the container returns this text with status 200.
+        if str(text).startswith("unable to retrieve container logs for "):
+            return ()
+        return tuple(str(text).splitlines())
+
+    async def follow_logs(
+        self, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
+    ) -> AsyncIterator[str]:
+        """Yield the last `tail` lines, then each new line until the container ends. Raises ApiError.
+
+        With `timestamps`, each line begins with its time (RFC 3339).
+        """
+        import aiohttp
+
+        query = {"container": container, "tailLines": str(tail), "follow": "true"}
+        query |= {"timestamps": "true"} if timestamps else {}
+        path = f"/api/v1/namespaces/{namespace}/pods/{pod}/log"
+        timeout = aiohttp.ClientTimeout(total=None, sock_connect=10)
+        try:
+            async with await self.open("GET", path, query=query, timeout=timeout) as response:
+                if response.status >= 400:
+                    raise await read_refusal(response)
+                async for line in response.content:
+                    yield line.decode(errors="replace").rstrip("\n")
+        except (aiohttp.ClientError, OSError, TimeoutError) as error:
+            raise ApiError(0, "Unreachable", str(error) or "the log stream connection was lost") from None
+
+    def exec(
+        self, namespace: str, pod: str, container: str, command: Sequence[str], *, stdin: bool = False
+    ) -> AbstractAsyncContextManager[ExecStream]:
+        """Run a command in a container, with its output (and input) as a stream. Raises ApiError."""
+        return exec_streams.run(self, namespace, pod, container, command, stdin=stdin)
+
+    # ------------------------------------------------------------ watching
+
+    async def watch(
+        self,
+        api_version: str,
+        kind: str,
+        namespace: str | None = None,
+        *,
+        labels: str | None = None,
+        fields: str | None = None,
+        metadata_only: bool = False,
+    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"], dict[str, Any]]]:
+        """Yield all existing objects of a kind as ADDED, then SYNCED once, then every change without end.
+
+        With `metadata_only` the server sends only ``metadata``, so that no values of Secrets are transferred.
+
+        The watch resumes after a lost connection. If the server no longer has the resource version (410), the client
+        lists the objects again and yields the differences. Raises ApiError if the kind cannot be watched (403, 404) or
+        the server does not respond for about a minute.
+        """
+        known_objects: dict[tuple[str | None, str], dict[str, Any]] = {}
+        first = True
+        while True:
+            items, version = await self._list(api_version, kind, namespace, labels, fields, metadata_only)
+            current = {(o["metadata"].get("namespace"), o["metadata"]["name"]): o for o in items}
+            for key in [k for k in known_objects if k not in current]:
+                yield "DELETED", known_objects.pop(key)
+            for key, obj in current.items():
+                old = known_objects.get(key)
+                known_objects[key] = obj
+                if old is None:
+                    yield "ADDED", obj
+                elif old["metadata"].get("resourceVersion") != obj["metadata"].get("resourceVersion"):
+                    yield "MODIFIED", obj
+            if first:
+                yield "SYNCED", {}
+                first = False
+            async for change, obj in self._follow(api_version, kind, namespace, labels, fields, version, metadata_only):
+                key = (obj["metadata"].get("namespace"), obj["metadata"]["name"])
+                if change == "DELETED":
+                    known_objects.pop(key, None)
+                else:
+                    known_objects[key] = obj
+                yield change, obj
+
+    async def _follow(
+        self,
+        api_version: str,
+        kind: str,
+        namespace: str | None,
+        labels: str | None,
+        fields: str | None,
+        version: str,
+        metadata_only: bool,
+    ) -> AsyncIterator[tuple[Literal["ADDED", "MODIFIED", "DELETED"], dict[str, Any]]]:
+        """Watch from `version` on and reconnect as needed. Returns when the objects must be listed again."""
+        import aiohttp
+
+        path = await self.path(ObjectRef(api_version, kind, "", namespace), named=False)
+        silent = 0
+        while True:
+            query = _selector_query(labels, fields)
+            # Servers end a watch after this time. It is random, so that many watches do not reconnect together.
+            query |= {
+                "watch": "true",
+                "resourceVersion": version,
+                "allowWatchBookmarks": "true",
+                "timeoutSeconds": str(random.randint(240, 300)),  # noqa: S311 - no secret
+            }
+            try:
+                # After 330 s without data the connection is dead: the server should have ended the watch.
+                timeout = aiohttp.ClientTimeout(total=None, sock_connect=10, sock_read=330)
+                sent = self.renewals
+                accept = _METADATA if metadata_only else None
+                async with await self.open("GET", path, query=query, timeout=timeout, accept=accept) as response:
+                    if response.status == 410:
+                        return
+                    if response.status == 401 and await self.renew(sent):
+                        continue
+                    if response.status in {429, 503}:
+                        await asyncio.sleep(transport.retry_after(response.headers.get("Retry-After"), silent))
+                    if response.status >= 400:
+                        raise await read_refusal(response)
+                    async for line in response.content:
+                        event = json.loads(line)
+                        obj = event["object"]
+                        if event["type"] == "ERROR":
+                            if obj.get("code") == 410:
+                                return
+                            raise ApiError(obj.get("code", 500), obj.get("reason", ""), obj.get("message", ""))
+                        version = obj["metadata"]["resourceVersion"]
+                        silent = 0
+                        if event["type"] != "BOOKMARK":
+                            yield event["type"], obj
+            except (aiohttp.ClientError, OSError, TimeoutError, ValueError):
+                pass
+            except ApiError as error:
+                if error.status not in {429, 500, 502, 503, 504}:
+                    raise
+            silent += 1
+            if silent > 1:
+                if silent > 12:
+                    raise ApiError(0, "Unreachable", f"{self.server} is not responding")
+                await asyncio.sleep(min(0.2 * 2**silent, 10.0))
+
+    # ------------------------------------------------------------ paths
+
+    async def path(self, ref: ObjectRef, *, named: bool = True) -> str:
+        """Return the URL path of an object, or of its collection."""
+        version = await self._find_served_version(ref.kind) if ref.api_version == GATEWAY_API else ref.api_version
+        resource = known_resource(version, ref.kind) or await self._discover(version, ref.kind)
+        namespace_path = f"/namespaces/{ref.namespace}" if resource.namespaced and ref.namespace else ""
+        return f"{url_prefix(version)}{namespace_path}/{resource.plural}" + (f"/{ref.name}" if named else "")
+
+    async def _list(
+        self,
+        api_version: str,
+        kind: str,
+        namespace: str | None,
+        labels: str | None,
+        fields: str | None,
+        metadata_only: bool = False,
+    ) -> tuple[Objects, str]:
+        path = await self.path(ObjectRef(api_version, kind, "", namespace), named=False)
+        query = _selector_query(labels, fields) | {"limit": "500"}
+        items: Objects = []
+        while True:
+            try:
+                answer = await self.request("GET", path, query=query, accept=_METADATA_LIST if metadata_only else None)
+            except ApiError as error:
+                if error.status != 410 or "continue" not in query:
+                    raise
+                # The continue token has expired. Request the whole list at once, as client-go's pager does.
+                del query["continue"], query["limit"]
+                items = []
+                continue
+            for item in answer.get("items") or ():
+                if metadata_only:
+                    item.update(apiVersion=api_version, kind=kind)
+                item.setdefault("apiVersion", api_version)
+                item.setdefault("kind", kind)
+                items.append(item)
+            more = get_metadata(answer).get("continue")
+            if not more:
+                return items, answer["metadata"]["resourceVersion"]
+            query["continue"] = more
+
+    async def _find_served_version(self, kind: str) -> str:
+        """Return the API version of a kind of the Gateway API. Raises ApiError (404) if the cluster lacks it."""
+        for version in sorted(GATEWAY_API_VERSIONS, key=lambda version: (version, kind) not in self._discovered):
+            try:
+                await self._discover(version, kind)
+            except ApiError as error:
+                # every cluster with the Gateway API has the Gateway in the first version
+                if error.status != 404 or (GATEWAY_API, "Gateway") not in self._discovered:
+                    raise
+            else:
+                return version
+        raise ApiError(404, "NotFound", f"the server does not support the kind {kind}")
+
+    async def _discover(self, api_version: str, kind: str) -> Resource:
+        key = (api_version, kind)
+        if key not in self._discovered:
+            answer = await self.request("GET", url_prefix(api_version))
+            for entry in answer.get("resources", ()):
+                if "/" not in entry["name"]:
+                    self._discovered[api_version, entry["kind"]] = Resource(entry["name"], entry["namespaced"])
+            if key not in self._discovered:
+                raise ApiError(404, "NotFound", f"the server does not support the kind {kind} in {api_version}")
+        return self._discovered[key]
+
+
+def _add_subresource(path: str, subresource: str | None) -> str:
+    return f"{path}/{subresource}" if subresource else path
+
+
+def _selector_query(labels: str | None, fields: str | None) -> dict[str, str]:
+    query = {}
+    if labels:
+        query["labelSelector"] = labels
+    if fields:
+        query["fieldSelector"] = fields
+    return query

@@ -1,0 +1,179 @@
+"""Validation of a context before any change: whether kubectl and Helm can use it, and if not, the reason.
+
+The rules are those of client-go (tools/clientcmd/validation.go, rest/transport.go, plugin/pkg/client/auth). No request
+is sent to the cluster. Files that an entry refers to are only checked for read access.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from bevel_tui.clusters.kube import proxies
+from bevel_tui.clusters.kube.contexts import Kubeconfig
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.shell import quoted
+
+#: versions of the plugin protocol that client-go still supports
+EXEC_VERSIONS = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")
+_MODES = ("Never", "IfAvailable", "Always")
+CORRECT_ENTRY = "Fetch the kubeconfig from the provider again, or correct the entry."
+#: what `kubectl config view` without --raw writes instead of secrets
+_HIDDEN = ("DATA+OMITTED", "REDACTED")
+#: login methods that client-go has removed, and the command that configures the replacement
+_REMOVED = {
+    "gcp": "Install gke-gcloud-auth-plugin, then run: gcloud container clusters get-credentials CLUSTER --location LOCATION",
+    "azure": "Install kubelogin, then run: kubelogin convert-kubeconfig -l azurecli",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class ContextEntry:
+    """The cluster and the user of a context, with absolute paths. The user may be empty."""
+
+    context: str
+    cluster: dict[str, Any] = field(repr=False)
+    user: dict[str, Any] = field(repr=False)
+
+
+def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
+    """Return the cluster and the user of a context that kubectl and Helm can use.
+
+    Raises BevelError(CONTEXT_UNKNOWN), or BevelError(KUBECONFIG) with the first reason why they cannot use it.
+    """
+    context = kubeconfig.context(name)
+    if lacking := kubeconfig.lacks(context):
+        raise BevelError(
+            Code.KUBECONFIG,
+            f"The context {name!r} refers to {lacking}.",
+            remedy="Add it to the kubeconfig, or correct the context: "
+            f"kubectl config set-context {quoted(name)} --cluster=... --user=...",
+        )
+    document = kubeconfig.only(name).document
+    cluster: dict[str, Any] = document["clusters"][0]["cluster"]
+    user: dict[str, Any] = document["users"][0]["user"] if document["users"] else {}
+    for section, title, reasons in (
+        ("users", f"The user {context.user!r}", _check_user(user)),
+        ("clusters", f"The cluster {context.cluster!r}", _check_cluster(cluster)),
+    ):
+        for reason, remedy in reasons:
+            file = kubeconfig.sources.get((section, context.cluster if section == "clusters" else context.user))
+            raise BevelError(Code.KUBECONFIG, f"{title} in {file or 'the kubeconfig'} {reason}.", remedy=remedy)
+    return ContextEntry(name, cluster, user)
+
+
+Reasons = Iterator[tuple[str, str]]
+
+
+def _check_cluster(cluster: dict[str, Any]) -> Reasons:
+    yield from _check_hidden_values(cluster)
+    proxy = cluster.get("proxy-url")
+    if proxy and not proxies.is_url(proxy, "http", "https", "socks5"):
+        yield "has a proxy-url that does not start with http://, https:// or socks5://", "Correct its proxy-url."
+    yield from _one_source(cluster, "certificate-authority")
+    yield from _check_readable(cluster, "certificate-authority")
+    authority = cluster.get("certificate-authority") or cluster.get("certificate-authority-data")
+    if authority and cluster.get("insecure-skip-tls-verify"):
+        yield (
+            "has both a certificate authority and insecure-skip-tls-verify: true; only one is allowed",
+            "Delete insecure-skip-tls-verify.",
+        )
+
+
+def _check_user(user: dict[str, Any]) -> Reasons:
+    yield from _check_hidden_values(user)
+    if user.get("token") and (user.get("username") or user.get("password")):
+        yield "has both a token and a password; only one is allowed", "Delete the unused credential."
+    if user.get("client-certificate") or user.get("client-certificate-data"):
+        yield from _one_source(user, "client-certificate")
+        yield from _one_source(user, "client-key")
+        if not (user.get("client-key") or user.get("client-key-data")):
+            yield "has a client certificate without its key", CORRECT_ENTRY
+        yield from _check_readable(user, "client-certificate")
+        yield from _check_readable(user, "client-key")
+    if not user.get("token"):
+        yield from _check_readable(user, "tokenFile")
+    if (user.get("as-uid") or user.get("as-groups") or user.get("as-user-extra")) and not user.get("as"):
+        yield "impersonates groups or a uid, but does not specify a user in `as`", "Add `as`."
+    if user.get("exec") is not None:
+        yield from _check_exec_plugin(user["exec"], user)
+    if user.get("auth-provider") is not None:
+        yield from _check_auth_provider(user["auth-provider"])
+
+
+def _check_exec_plugin(plugin: dict[str, Any], user: dict[str, Any]) -> Reasons:
+    if user.get("auth-provider") is not None:
+        yield "has both an exec plugin and an auth-provider", "Delete the auth-provider."
+    for key in ("command", "apiVersion"):
+        if not plugin.get(key):
+            yield f"logs in with an exec plugin that does not specify {key}", CORRECT_ENTRY
+    version, command = plugin["apiVersion"], plugin["command"]
+    if any(not (variable or {}).get("name") for variable in plugin.get("env") or ()):
+        yield "logs in with an exec plugin that has an unnamed variable in `env`", CORRECT_ENTRY
+    if version not in EXEC_VERSIONS:
+        yield (
+            f"logs in with an exec plugin that uses API version {version}, which kubectl and Helm no longer accept",
+            _renewal_instructions(str(command)),
+        )
+    mode = plugin.get("interactiveMode")
+    if mode and mode not in _MODES:
+        yield f"has the interactiveMode {mode!r}", f"Use one of {', '.join(_MODES)}."
+    if not mode and version == EXEC_VERSIONS[0]:
+        yield (
+            f"logs in with an exec plugin that uses API version {version} but does not specify interactiveMode",
+            "Add `interactiveMode: IfAvailable` to the user's `exec` section.",
+        )
+
+
+def _renewal_instructions(command: str) -> str:
+    """Return instructions to get a current entry for a plugin."""
+    name = Path(command).name
+    if name in ("aws", "aws-iam-authenticator"):
+        return "Update the entry with AWS CLI 2: aws eks update-kubeconfig --name CLUSTER --region REGION"
+    return f"Update {name}, and change its apiVersion to {EXEC_VERSIONS[1]}; or fetch the kubeconfig from the provider again."
+
+
+def _check_auth_provider(provider: dict[str, Any]) -> Reasons:
+    name = provider.get("name")
+    if not name:
+        yield "has an auth-provider without a name", CORRECT_ENTRY
+    if name in _REMOVED:
+        yield f"logs in with the auth-provider {name}, which kubectl and Helm no longer support", _REMOVED[str(name)]
+    if name != "oidc":
+        yield f"has the auth-provider {name!r}, which kubectl and Helm do not support", CORRECT_ENTRY
+    config = provider.get("config") or {}
+    for key in ("idp-issuer-url", "client-id"):
+        if not config.get(key):
+            yield f"has an auth-provider without {key}", CORRECT_ENTRY
+
+
+def _check_hidden_values(body: dict[str, Any]) -> Reasons:
+    for key, value in body.items():
+        if value in _HIDDEN:
+            yield (
+                f"contains {value} instead of its {key}, because `kubectl config view` hides secrets",
+                "Save the kubeconfig again on a machine where the context works: kubectl config view --raw --flatten",
+            )
+
+
+def _one_source(body: dict[str, Any], key: str) -> Reasons:
+    if body.get(key) and body.get(f"{key}-data"):
+        yield f"has both {key} and {key}-data", "Delete the outdated field."
+
+
+def _check_readable(body: dict[str, Any], key: str) -> Reasons:
+    path = body.get(key)
+    if not path:
+        return
+    try:
+        with Path(path).open("rb"):
+            return
+    except OSError as error:
+        reason = (error.strerror or "it cannot be read").lower()
+    yield (
+        f"refers to the {key} {path}, which cannot be read: {reason}",
+        "Copy the file to that path, or use a kubeconfig that contains the certificates: "
+        "kubectl config view --raw --flatten (on a machine where the context works)",
+    )

@@ -1,0 +1,161 @@
+"""The programs docker, podman and kind.
+
+Nothing is mounted from the host, because the engine may run in a virtual machine. Every call of kind names a temporary kubeconfig,
+so kind neither locks nor writes the user's.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import tempfile
+from collections.abc import Mapping
+from dataclasses import dataclass
+from ipaddress import IPv4Network
+from pathlib import Path
+from typing import Any, NamedTuple, get_args
+
+from bevel_tui.clusters.helm.child_process import run_child
+from bevel_tui.clusters.local_networks import EngineName
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.preset_problem import printable
+
+#: kind's own variable for the choice of an engine
+ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"
+#: seconds within which an engine must say that it works, and for other calls, which may pull an image
+_PATIENCE, _LONG_PATIENCE = 30.0, 1800.0
+_SHOWN_LINES = 15
+_MTU = "com.docker.network.driver.mtu"
+
+
+class Container(NamedTuple):
+    """`address` is the one in the network of the clusters: empty for a stopped container, None if it is not connected."""
+
+    is_running: bool
+    address: str | None
+    started_at: str
+
+
+@dataclass(frozen=True, slots=True)
+class Engine:
+    """A container engine that works. `memory` (bytes) and `kernel` are those of its machine. Methods raise BevelError(LOCAL)."""
+
+    name: EngineName
+    memory: int
+    kernel: str
+
+    async def run(self, *arguments: str) -> str:
+        """Return the engine's standard output."""
+        return await _run_program(self.name, *arguments)
+
+    async def run_kind(self, *arguments: str, network: str, config: Mapping[str, Any] | None = None) -> str:
+        """Return kind's standard output. `network` is the container network of new nodes."""
+        with tempfile.TemporaryDirectory(prefix="bevel-tui-kind-") as folder:
+            if config is not None:
+                path = Path(folder, "cluster.yaml")
+                path.write_text(json.dumps(config), "utf-8")  # noqa: ASYNC240 - a few lines
+                arguments = (*arguments, "--config", str(path))
+            variables = {
+                "KUBECONFIG": str(Path(folder, "kubeconfig")),
+                ENGINE_VARIABLE: self.name,
+                f"KIND_EXPERIMENTAL_{self.name.upper()}_NETWORK": network,
+            }
+            return await _run_program("kind", *arguments, variables=variables)
+
+    async def list_containers(self) -> set[str]:
+        """Return the names of all containers, also stopped ones."""
+        return set((await self.run("ps", "--all", "--format", "{{.Names}}")).split())
+
+    async def has_network(self, name: str) -> bool:
+        """Whether a container network exists."""
+        return name in (await self.run("network", "ls", "--format", "{{.Name}}")).split()
+
+    async def inspect(self, container: str, network: str) -> Container:
+        """Return the state of a container that exists."""
+        facts = json.loads(await self.run("container", "inspect", container))[0]
+        connection = (facts["NetworkSettings"].get("Networks") or {}).get(network)
+        address = None if connection is None else connection.get("IPAddress", "")
+        return Container(facts["State"]["Running"], address, facts["State"]["StartedAt"])
+
+    async def create_network(self, name: str) -> None:
+        """Create a network in which containers can have fixed addresses."""
+        await self.run("network", "create", name)
+        if self.name == "docker":  # it knows which subnet is free, but fixes addresses only in one that was stated
+            subnet = await self.read_subnet(name)
+            await self.run("network", "rm", name)
+            await self.run("network", "create", "--subnet", str(subnet), *await self._read_mtu_option(), name)
+
+    async def _read_mtu_option(self) -> tuple[str, ...]:
+        """Docker gives the MTU of its daemon only to the network ``bridge``. With a larger one, pulls hang behind a VPN."""
+        if not await self.has_network("bridge"):
+            return ()
+        facts = json.loads(await self.run("network", "inspect", "bridge"))[0]
+        mtu = (facts.get("Options") or {}).get(_MTU)
+        return ("--opt", f"{_MTU}={mtu}") if mtu else ()
+
+    async def read_subnet(self, network: str) -> IPv4Network:
+        """Return the IPv4 addresses of a container network."""
+        facts = json.loads(await self.run("network", "inspect", network))[0]
+        entries = facts["IPAM"]["Config"] if self.name == "docker" else facts["subnets"]
+        subnets = [entry.get("Subnet") or entry["subnet"] for entry in entries]
+        return IPv4Network(next(subnet for subnet in subnets if ":" not in subnet))
+
+
+async def find_engine(wanted: EngineName | None) -> Engine:
+    """Return the engine that has the clusters, or else the first one that works. Raises BevelError(LOCAL).
+
+    The error also tells if kind is missing, so that the user learns all that is needed at once.
+    """
+    chosen = wanted or os.environ.get(ENGINE_VARIABLE)
+    names: list[EngineName] = [name for name in get_args(EngineName) if name == chosen] or list(get_args(EngineName))
+    reasons, remedies = [], []
+    if shutil.which("kind") is None:
+        reasons.append("kind: not found on the PATH")
+        remedies.append("Install kind: `brew install kind` or `go install sigs.k8s.io/kind@latest`.")
+    failures = []
+    for name in names:
+        try:
+            engine = _parse_engine(name, await _run_program(name, "info", "--format", "{{json .}}", limit=_PATIENCE))
+        except BevelError as error:
+            failures.append(f"{name}: {error.details[-1]}")
+            continue
+        if not reasons:
+            return engine
+        break
+    else:
+        reasons += failures
+        remedies.append(f"Install or start {' or '.join(names)}, until `{names[0]} info` works without sudo.")
+    message = "Local clusters need kind, and a running docker or podman."
+    raise BevelError(Code.LOCAL, message, details=tuple(reasons), remedy=" ".join(remedies))
+
+
+def _parse_engine(name: EngineName, text: str) -> Engine:
+    """Some versions of docker exit with 0 without a daemon. A program named docker may be podman."""
+    try:
+        facts = json.loads(text)
+        if name == "podman":
+            return Engine(name, facts["host"]["memTotal"], facts["host"]["kernel"])
+        if not facts.get("ServerErrors"):
+            return Engine(name, facts["MemTotal"], facts["KernelVersion"])
+        reason = printable(str(facts["ServerErrors"][0]), 300)
+    except (ValueError, LookupError, TypeError, AttributeError):
+        reason = f"its answer is not that of {name}"
+    raise BevelError(Code.LOCAL, f"{name} does not work.", details=(reason,))
+
+
+async def _run_program(*command: str, variables: Mapping[str, str] | None = None, limit: float = _LONG_PATIENCE) -> str:
+    try:
+        code, output, errors = await run_child(command, {**os.environ, **(variables or {})}, limit=limit)
+    except TimeoutError:
+        code, output, errors = 1, "", f"no response within {limit:.0f} s"
+    except FileNotFoundError:
+        code, output, errors = 1, "", "not found on the PATH"
+    except OSError as error:
+        code, output, errors = 1, "", str(error)
+    if code == 0:
+        return output
+    lines = [printable(line, 300) for line in errors.splitlines() if line.strip()] or [f"exit code {code}"]
+    # kind states the cause first, and then prints the whole log of kubeadm
+    causes = [line for line in lines[:-_SHOWN_LINES] if line.startswith("ERROR")]
+    raise BevelError(Code.LOCAL, f"`{' '.join(command[:3])}` failed.", details=(*causes[:1], *lines[-_SHOWN_LINES:]))

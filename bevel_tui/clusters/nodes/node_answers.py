@@ -1,0 +1,151 @@
+"""Ask the programs of a ledger's nodes whether they work, all at the same time.
+
+An open port proves nothing, because the kernel accepts connections for a program that hangs. So each program gets a request
+in its own protocol. The requests use forwarded ports. That way needs no pod, no write and no gateway, and NetworkPolicies do
+not close it. It therefore proves the program, and not the way to it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import AsyncExitStack
+from dataclasses import replace
+from typing import NamedTuple
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.port_forward import forward_port
+from bevel_tui.diagnosis.health.partitions import STUCK, count_missing_blocks
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
+from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswer, ProgramState, Snapshot
+
+_AT_ONCE = 64
+#: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)
+_HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
+#: seconds between two readings of a peer that is behind
+_AGAIN = 0.5
+
+
+class Reply(NamedTuple):
+    """The outcome of one request. `page` is the body of a successful HTTP response, and `seconds` the time until the answer."""
+
+    state: ProgramState
+    detail: str = ""
+    page: str = ""
+    seconds: float = 0.0
+
+
+class NodeAnswers(NamedTuple):
+    """The fields `answers` and `ledgers` of a snapshot."""
+
+    answers: tuple[ProgramAnswer, ...] = ()
+    figures: tuple[LedgerFigures, ...] = ()
+
+
+async def ask_program(client: KubeClient, namespace: str, pod: str, program: Program, seconds: float) -> Reply:
+    """Send one request to a program. It is only ``silent`` if the cluster has forwarded its port and no byte came in `seconds`."""
+    async with AsyncExitStack() as stack:
+        try:
+            async with asyncio.timeout(seconds):
+                local_port = await stack.enter_async_context(forward_port(client, namespace, pod, program.port))
+        except ApiError as error:
+            is_denied = error.status == 403
+            return Reply(
+                "unasked",
+                f"you lack the right pods/portforward in namespace {namespace}" if is_denied else error.message,
+            )
+        except (TimeoutError, OSError):
+            return Reply("unasked", f"the cluster did not forward a port within {seconds:g} s")
+        started = time.monotonic()
+        try:
+            page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
+        except (ProbeError, OSError) as error:
+            if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
+                return Reply("silent", f"no answer on port {program.port} within {seconds:g} s")
+            # sandboxed runtimes such as gVisor refuse forwarded ports of programs that work
+            return Reply("unasked", f"the forwarded port {program.port} was closed")
+        return Reply("answers", page=page, seconds=time.monotonic() - started)
+
+
+async def _send_request(target: Target, program: Program) -> str:
+    if program.path is not None:
+        response = await http(target, None, False, {}, path=program.path, limit=16 << 20)
+        return response.text if response.status == 200 else ""
+    async with connected(target, {}) as (reader, writer), asyncio.timeout(target.timeout):
+        writer.write(_HTTP2_PREFACE)
+        if not await reader.read(1):
+            raise ConnectionResetError
+    return ""
+
+
+async def ask_nodes(snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, KubeClient]) -> NodeAnswers:
+    """Ask every program in the running pods of a network. `clients` are by the names of the snapshot's clusters."""
+    shape = read_shape(network.document)
+    if shape is None or shape.metrics is None:
+        return NodeAnswers()
+    seconds = shape.network.probe.timeout
+    asker = _Asker(network.name, shape.metrics, clients, seconds)
+    states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
+    questions = [(state, program) for state in states for program in state.programs]
+    tasks = [asyncio.ensure_future(asker.ask(state, program)) for state, program in questions]
+    try:
+        # a program that hangs must not delay the second reading of the others
+        if tasks:
+            await asyncio.wait(tasks, timeout=1.0)
+        await asker.follow_lagging_peers(states)
+        replies = await asyncio.gather(*tasks)
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+    # if even the answers of a cluster were slow, the silence of another program there says nothing about that program
+    slow = {state.cluster for (state, _), reply in zip(questions, replies, strict=True) if reply.seconds > seconds / 2}
+    answers = []
+    for (state, program), reply in zip(questions, replies, strict=True):
+        is_doubtful = reply.state == "silent" and state.cluster in slow
+        outcome = Reply("unasked", f"cluster {state.cluster} answers slowly") if is_doubtful else reply
+        names = (network.name, state.node.organization, state.node.release, program.name)
+        answers.append(ProgramAnswer(*names, state=outcome.state, detail=outcome.detail, start=state.start))
+    return NodeAnswers(tuple(answers), tuple(one for several in asker.figures.values() for one in several))
+
+
+class _Asker:
+    """Collects the newest figures of each node, by the id of the node."""
+
+    def __init__(self, network: str, metrics: NodeMetrics, clients: Mapping[str, KubeClient], seconds: float) -> None:
+        self._network, self._metrics, self._clients, self._seconds = network, metrics, clients, seconds
+        self._limit = asyncio.Semaphore(_AT_ONCE)
+        self.figures: dict[str, tuple[LedgerFigures, ...]] = {}
+
+    async def ask(self, state: NodeState, program: Program) -> Reply:
+        node = state.node
+        async with self._limit:
+            asked = time.time()
+            reply = await ask_program(self._clients[state.cluster], node.namespace, state.pod, program, self._seconds)
+        if reply.page and program.port == self._metrics.port:
+            blank = LedgerFigures(state.cluster, node.organization, node.release, network=self._network, asked=asked)
+            earlier = {(one.channel, one.height): one.asked - one.since for one in self.figures.get(node.id, ())}
+            self.figures[node.id] = tuple(
+                replace(one, since=asked - earlier.get((one.channel, one.height), asked))
+                for one in self._metrics.read_page(reply.page, blank)
+            )
+        return reply
+
+    async def follow_lagging_peers(self, states: Sequence[NodeState]) -> None:
+        """Read the peers that lack blocks again, until they get one or count as stuck. Only channels need this."""
+        first_states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
+        lagging = [state for state in first_states if count_missing_blocks(state, first_states)]
+        if not self._metrics.block_period:
+            await asyncio.gather(*(self._follow(state) for state in lagging if state.settled <= time.time()))
+
+    async def _follow(self, state: NodeState) -> None:
+        program = next(program for program in state.programs if program.port == self._metrics.port)
+        heights, deadline = [one.height for one in state.figures], time.monotonic() + STUCK + _AGAIN
+        while [one.height for one in self.figures[state.node.id]] == heights and time.monotonic() < deadline:
+            await asyncio.sleep(_AGAIN)
+            await self.ask(state, program)

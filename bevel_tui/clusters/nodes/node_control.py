@@ -1,0 +1,197 @@
+"""The one executor that stops or restarts a node, and waits until it works again.
+
+`node_stops` says when a node may stop. All pods of a node stop together, so that copies of a node and of its database are
+from the same moment. A stop leaves a label on the workloads, so that the next run can start a node that a killed run has left.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import re
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeVar
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.nodes.node_roles import (
+    START_REPORT,
+    find_consensus_container,
+    find_endorser,
+    reports_consensus,
+    reports_start,
+)
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.labels import STOPPED
+from bevel_tui.records.objects import Object, get_name, get_namespace, has_ready_condition
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.shell import kubectl
+
+T = TypeVar("T")
+
+#: timeouts in seconds until old pods have ended, and until new ones work
+_GONE, _WORKS = 300.0, 900.0
+#: seconds between two reads of a log, which has no watch
+_AGAIN = 1.0
+
+
+@dataclass(frozen=True, slots=True)
+class NodePods:
+    """The pods of a node. `replicas` has their number for each workload.
+
+    With `chart`, a node works only when it takes part in the ledger. Without, ready pods are enough.
+    """
+
+    access: ConnectedCluster
+    namespace: str
+    name: str
+    replicas: Mapping[ObjectRef, int]
+    chart: str = ""
+
+    @classmethod
+    def of_stateful_set(cls, access: ConnectedCluster, namespace: str, name: str, chart: str = "") -> NodePods:
+        """A node that is one StatefulSet with one pod."""
+        return cls(access, namespace, name, {ObjectRef("apps/v1", "StatefulSet", name, namespace): 1}, chart)
+
+    def owns(self, pod: Object) -> bool:
+        """Whether a pod belongs to the node. The owners of a Deployment's pods are its ReplicaSets."""
+        owners = [(owner["kind"], owner["name"]) for owner in pod["metadata"].get("ownerReferences") or ()]
+        return any(
+            (workload.kind, workload.name) == (kind, name)
+            or (kind == "ReplicaSet" and re.fullmatch(re.escape(workload.name) + r"-[a-z0-9]+", name))
+            for workload in self.replicas
+            for kind, name in owners
+        )
+
+
+class StartedByOthers(Exception):  # noqa: N818 - named after the event
+    """Another program, such as Argo CD or Flux, has started this pod of a node that was to stay stopped."""
+
+
+async def read_pods(node: NodePods) -> list[Object]:
+    """The pods that the node has now. Raises ApiError."""
+    return [pod for pod in await node.access.client.list("v1", "Pod", node.namespace) if node.owns(pod)]
+
+
+async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[str]:
+    """Delete pods, so that their controllers replace them. Returns their uids. Raises ApiError."""
+    for pod in pods:
+        await access.client.delete(
+            ObjectRef("v1", "Pod", get_name(pod), get_namespace(pod)), uid=pod["metadata"]["uid"]
+        )
+    return {str(pod["metadata"]["uid"]) for pod in pods}
+
+
+async def restart_node(node: NodePods, seconds: float = _WORKS) -> None:
+    """Replace the node's pods, and wait until the new ones work. Raises BevelError and ApiError."""
+    await wait_until_working(node, seconds, await delete_pods(node.access, await read_pods(node)))
+
+
+async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
+    """Stop a node, return the result of `work`, and start the node in any case. If it worked before, wait until it does again.
+
+    Raises StartedByOthers, BevelError, ApiError, and the errors of `work`.
+    """
+    has_worked = _are_ready(node, await read_pods(node))
+    try:
+        for workload, count in node.replicas.items():
+            await _scale(node, workload, 0, str(count))
+        try:
+            async with asyncio.timeout(_GONE):
+                await _wait_for_pods(node, lambda pods: not pods)
+        except TimeoutError:
+            raise _make_timeout_error(node, "did not stop", _GONE) from None
+        result = await _work_unless_started(node, work)
+    finally:
+        await start_node(node)
+    if has_worked:
+        await wait_until_working(node)
+    return result
+
+
+async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
+    working, watching = asyncio.ensure_future(work()), asyncio.create_task(_wait_for_pods(node, bool))
+    try:
+        await asyncio.wait({working, watching}, return_when=asyncio.FIRST_COMPLETED)
+        if watching.done():
+            raise StartedByOthers(get_name(watching.result()[0]))
+        result = await working
+        if pods := await read_pods(node):  # the watch may be late
+            raise StartedByOthers(get_name(pods[0]))
+        return result
+    finally:
+        for task in (working, watching):
+            task.cancel()
+        await asyncio.gather(working, watching, return_exceptions=True)
+
+
+async def start_node(node: NodePods) -> None:
+    """Give a stopped node its pods again, without waiting for them. Raises ApiError."""
+    for workload, count in node.replicas.items():
+        await _scale(node, workload, count, None)
+
+
+async def _scale(node: NodePods, workload: ObjectRef, count: int, label: str | None) -> None:
+    await node.access.client.patch(workload, {"metadata": {"labels": {STOPPED: label}}, "spec": {"replicas": count}})
+
+
+async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uids: Collection[str] = ()) -> None:
+    """Wait until all pods are ready and take part in the ledger. Those with `former_uids` do not count.
+
+    Raises BevelError and ApiError.
+    """
+    loop, ready_since = asyncio.get_running_loop(), math.inf
+    try:
+        async with asyncio.timeout(seconds):
+            while True:
+                pods = await _wait_for_pods(node, lambda pods: _are_ready(node, pods, former_uids))
+                ready_since = min(ready_since, loop.time())
+                if not await list_silent_pods(node.access.client, node.chart, pods, loop.time() - ready_since):
+                    return
+                await asyncio.sleep(_AGAIN)
+    except TimeoutError:
+        raise _make_timeout_error(node, "was not ready", seconds) from None
+
+
+async def list_silent_pods(client: ClusterClient, chart: str, pods: Sequence[Object], ready_for: float) -> list[str]:
+    """The ready pods of a chart that do not take part in the ledger yet. `ready_for` is in seconds. Raises ApiError."""
+    if (voter := find_consensus_container(chart)) is not None:
+        return [get_name(pod) for pod in pods if not await reports_consensus(client, pod, voter)]
+    endorser = find_endorser(chart)
+    if (
+        endorser is None
+        or ready_for > START_REPORT
+        or any([await reports_start(client, pod, endorser) for pod in pods])
+    ):
+        return []
+    return [get_name(pod) for pod in pods]
+
+
+def _are_ready(node: NodePods, pods: Sequence[Object], former_uids: Collection[str] = ()) -> bool:
+    new_pods = [pod for pod in pods if pod["metadata"]["uid"] not in former_uids and not is_being_deleted(pod)]
+    return sum(map(has_ready_condition, new_pods)) >= sum(node.replicas.values())
+
+
+async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Object]], bool]) -> list[Object]:
+    """Watch the node's pods until they meet a condition, and return them."""
+    pods: dict[str, Object] = {}
+    is_synced = False
+    async for change, pod in node.access.client.watch("v1", "Pod", node.namespace):
+        is_synced = is_synced or change == "SYNCED"
+        if change == "DELETED":
+            pods.pop(get_name(pod), None)
+        elif pod and node.owns(pod):
+            pods[get_name(pod)] = pod
+        if is_synced and is_reached(list(pods.values())):
+            return list(pods.values())
+    raise AssertionError("a watch has no end")
+
+
+def _make_timeout_error(node: NodePods, problem: str, seconds: float) -> BevelError:
+    return BevelError(
+        Code.STEP_FAILED,
+        f"{node.name} in cluster {node.access.name} {problem} within {seconds:.0f} s.",
+        remedy=f"See: {kubectl(node.access.context, node.namespace)} get pods,events",
+    )

@@ -1,0 +1,88 @@
+"""What the logs of nodes say about their role. A program that answers may not have joined the others yet."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
+from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
+from bevel_tui.records.objects import Object
+from bevel_tui.records.pod_behaviour import Behaviour, Leadership
+from bevel_tui.records.steps import ObjectRef
+
+__all__ = [
+    "START_REPORT",
+    "count_led_channels",
+    "find_consensus_container",
+    "find_endorser",
+    "find_led_channels",
+    "list_consensus_sets",
+    "reports_consensus",
+    "reports_start",
+]
+
+#: maximum number of log lines to read; after a restart a node's messages about consensus are among the first ones
+_LINES = 2000
+#: seconds after which a ready node counts as started, because one with a higher log level does not report its start
+START_REPORT = 120.0
+
+
+async def reports_consensus(client: ClusterClient, pod: Object, node: Behaviour) -> bool:
+    """Whether the pod's log shows that it takes part in consensus. Raises ApiError if the cluster does not answer."""
+    if node.consensus is None:
+        return True
+    for lines in await _read_logs(client, pod, node):
+        if not any(re.fullmatch(node.consensus.pattern, line) for line in lines):
+            return False
+    return True
+
+
+async def reports_start(client: ClusterClient, pod: Object, endorser: Behaviour) -> bool:
+    """Whether the pod's log shows that it accepts transactions. Raises ApiError if the cluster does not answer."""
+    return any(endorser.endorser_line in line for lines in await _read_logs(client, pod, endorser) for line in lines)
+
+
+async def count_led_channels(client: ClusterClient, stateful_set: ObjectRef, node: Behaviour) -> int:
+    """The number of channels that the node of a StatefulSet leads. Raises ApiError if the cluster does not answer.
+
+    The result is 0 if the ledger has no lasting leader, or if the log cannot be read. A leader logs each block, so the end
+    of its log shows all channels that have transactions.
+    """
+    if node.consensus is None or node.consensus.leadership is None:
+        return 0
+    pod = await client.get(ObjectRef("v1", "Pod", f"{stateful_set.name}-0", stateful_set.namespace))
+    if pod is None:
+        return 0
+    logs = await _read_logs(client, pod, node)
+    return sum(len(find_led_channels(lines, node.consensus.leadership)) for lines in logs)
+
+
+def find_led_channels(lines: Iterable[str], leadership: Leadership) -> set[str]:
+    """The channels that a node leads at the end of its log."""
+    channels: set[str] = set()
+    for line in lines:
+        if match := re.search(leadership.held, line):
+            channels.add(match[1])
+        elif match := re.search(leadership.changed, line):
+            channels.discard(match[1])
+    return channels
+
+
+async def _read_logs(client: ClusterClient, pod: Object, node: Behaviour) -> list[list[str]]:
+    """The lines of each container of the pod that `node` describes."""
+    name, namespace = str(pod["metadata"]["name"]), str(pod["metadata"]["namespace"])
+    logs = []
+    for container in pod["spec"]["containers"]:
+        if not re.fullmatch(node.container, container["name"]):
+            continue
+        try:
+            lines = await client.logs(namespace, name, container["name"], tail=_LINES)
+        except ApiError as error:
+            if error.status == 0:
+                raise
+            lines = ()  # the pod was just replaced, or has no log yet
+        logs.append([remove_escape_codes(line).strip() for line in lines])
+    return logs

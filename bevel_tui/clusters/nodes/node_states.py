@@ -1,0 +1,206 @@
+"""Read whether the nodes of a ledger work: by asking them in their pods where this operator may, and otherwise at their endpoints."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.nodes.node_answers import ask_program
+from bevel_tui.clusters.nodes.node_roles import (
+    START_REPORT,
+    count_led_channels,
+    find_consensus_container,
+    find_endorser,
+    list_consensus_sets,
+    reports_consensus,
+    reports_start,
+)
+from bevel_tui.network.model import Network
+from bevel_tui.network.stop_rule import State, sees_everybody
+from bevel_tui.platforms.common.node_metrics import Program
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, has_ready_condition, parse_time
+from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
+
+#: the ends of the codes with which a gateway answers for a component that does not run
+_WITHOUT_BACKEND = ("-backend", "-closed")
+
+
+@dataclass(frozen=True, slots=True)
+class NodeReader:
+    """Reads the nodes of one network. `steps` are their releases by id, and `clusters` those that are connected."""
+
+    network: Network
+    steps: Mapping[str, ReleaseStep]
+    clusters: Mapping[str, ConnectedCluster]
+
+    async def read_states(self, nodes: Iterable[LedgerNode]) -> dict[LedgerNode, State]:
+        """The state of each node. Another operator's node is left out if there is no way to ask it."""
+        by_namespace: dict[tuple[str, str], list[LedgerNode]] = {}
+        for node in nodes:
+            by_namespace.setdefault((node.cluster, node.namespace), []).append(node)
+        parts = await gather_all(map(self._read_namespace, by_namespace.values()))
+        return {node: state for part in parts for node, state in part.items()}
+
+    async def _read_namespace(self, nodes: Sequence[LedgerNode]) -> dict[LedgerNode, State]:
+        access = self.clusters.get(nodes[0].cluster)
+        if access is not None:
+            try:
+                pods = await access.client.list("v1", "Pod", nodes[0].namespace)
+                states = await gather_all(self.judge_node(access.client, node, pods) for node in nodes)
+                return dict(zip(nodes, states, strict=True))
+            except ApiError:
+                pass  # the endpoints may still answer
+        nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
+        return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
+
+    async def judge_node(self, client: ClusterClient, node: LedgerNode, pods: Sequence[Object]) -> State:
+        """Whether a node works: its pods are ready, no program in them hangs, and a new one has reported its start.
+
+        `pods` are those of its namespace. Raises ApiError.
+        """
+        step = self.steps[node.id]
+        ready_pods = [pod for pod in pods if has_ready_condition(pod) and not is_being_deleted(pod)]
+        for workload in list_workloads(step):
+            pod = next((pod for pod in ready_pods if _belongs_to(pod, workload)), None)
+            if pod is None or await self._has_silent_program(client, node, pod):
+                return "down"
+            if not await _has_started(client, step, pod):
+                return "unknown"
+        return "working"
+
+    async def _has_silent_program(self, client: ClusterClient, node: LedgerNode, pod: Object) -> bool:
+        metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
+        if metrics is None or not isinstance(client, KubeClient):
+            return False
+        programs = metrics.list_programs(node.role, [container["name"] for container in pod["spec"]["containers"]])
+        seconds = self.network.probe.timeout
+        replies = await gather_all(ask_program(client, node.namespace, get_name(pod), one, seconds) for one in programs)
+        return any(reply.state == "silent" for reply in replies)
+
+    async def count_led_channels(self, node: LedgerNode) -> int:
+        """The number of channels that a node leads; 0 if that cannot be read."""
+        step = self.steps[node.id]
+        container, stateful_sets = find_consensus_container(step.chart), list_consensus_sets(step)
+        if container is None or not stateful_sets or node.cluster not in self.clusters:
+            return 0
+        try:
+            return await count_led_channels(self.clusters[node.cluster].client, stateful_sets[0], container)
+        except ApiError:
+            return 0
+
+    async def ask_ledger(
+        self, witness: LedgerNode, unknown_nodes: Iterable[LedgerNode], all_nodes: Collection[LedgerNode]
+    ) -> dict[LedgerNode, State]:
+        """Those of the unknown nodes in other clusters that work, because the own node `witness` sees all nodes."""
+        asked = [
+            node
+            for node in unknown_nodes
+            if node.role == witness.role and not (node.managed and node.cluster in self.clusters)
+        ]
+        peer_counts = [figures.peers for figures in await self._read_figures(witness)] if asked else []
+        return {node: "working" for node in asked if sees_everybody(peer_counts, node, all_nodes)}
+
+    async def count_known_peers(self, peers: Sequence[LedgerNode]) -> dict[tuple[LedgerNode, str], int]:
+        """How many other peers each of these knows, by channel. Peers that do not tell are left out."""
+        all_figures = await gather_all(map(self._read_figures, peers))
+        return {
+            (peer, figures.channel): figures.peers
+            for peer, own_figures in zip(peers, all_figures, strict=True)
+            for figures in own_figures
+            if figures.peers is not None
+        }
+
+    async def _read_figures(self, node: LedgerNode) -> Sequence[LedgerFigures]:
+        """What a node's metrics say: through a forwarded port, or else at its endpoints. Empty if neither answers."""
+        metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
+        if metrics is None:
+            return ()
+        blank = LedgerFigures(node.cluster, node.organization, node.release, asked=time.time())
+        access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
+        if access is not None:
+            if not isinstance(access.client, KubeClient):
+                return ()  # a cluster in memory has no nodes that answer
+            if workloads:
+                seconds, pod = self.network.probe.timeout, f"{workloads[0].name}-0"
+                program = Program(node.role, node.role, metrics.port, "/metrics")
+                if (
+                    reply := await ask_program(access.client, node.namespace, pod, program, seconds)
+                ).state == "answers":
+                    return metrics.read_page(reply.page, blank)
+        facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
+        return metrics.read_facts(facts, blank)
+
+    def _list_endpoints(self, node: LedgerNode) -> list[Endpoint]:
+        """The endpoints that this machine can find by the preset alone. Their certificates are the owner's concern."""
+        return [
+            replace(endpoint, trust=None)
+            for endpoint in self.steps[node.id].endpoints
+            if endpoint.exposed and endpoint.address is None and not endpoint.node_port
+        ]
+
+    async def _ask(self, node: LedgerNode) -> list[CheckResult]:
+        """Probe a node's endpoints as a stranger, without any credentials."""
+        from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
+        from bevel_tui.reachability.checks import check_cluster
+
+        endpoints = self._list_endpoints(node)
+        if not endpoints:
+            return []
+        near = self.clusters.get(node.cluster) or next(iter(self.clusters.values()))
+        dialer = await read_dialer(near)
+        checks = platform(self.network.platform.type).checks()
+        results = check_cluster(
+            node.cluster,
+            endpoints,
+            None,
+            addresses=(),
+            service_ports=None,
+            resolver=make_resolver(near, self.network, dialer),
+            dialer=dialer,
+            trust={},
+            probes={**checks.probes, **checks.preliminary_probes},
+            timeout=self.network.probe.timeout,
+            foreign=True,
+        )
+        return [result async for result in results]
+
+
+def _judge_answers(results: Sequence[CheckResult]) -> State:
+    """A connection alone proves nothing, because the gateway accepts it."""
+    if any((result.code or "").endswith(_WITHOUT_BACKEND) for result in results):
+        return "down"
+    return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
+
+
+async def _has_started(client: ClusterClient, step: ReleaseStep, pod: Object) -> bool:
+    """A pod is ready before its node takes part in the ledger, so a new one must also report that. Raises ApiError."""
+    ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
+    if time.time() - ready_since > START_REPORT:
+        return True
+    voter, endorser = find_consensus_container(step.chart), find_endorser(step.chart)
+    if voter and not await reports_consensus(client, pod, voter):
+        return False
+    return not endorser or await reports_start(client, pod, endorser)
+
+
+def list_workloads(step: ReleaseStep) -> list[ObjectRef]:
+    """The workloads that make up the node. Deployments beside a StatefulSet are tools."""
+    stateful_sets, deployments = (
+        [item.ref for item in step.expects if item.ref.kind == kind] for kind in ("StatefulSet", "Deployment")
+    )
+    return list_consensus_sets(step) or stateful_sets or deployments
+
+
+def _belongs_to(pod: Object, workload: ObjectRef) -> bool:
+    kind, name = find_owner(pod) or ("", "")
+    return workload.name == (name.rpartition("-")[0] if kind == "ReplicaSet" else name)

@@ -1,0 +1,128 @@
+"""The charts for `bevel-tui doctor`: whether a deployment to real clusters would find them, and with which content.
+
+A version proves nothing, because Bevel has changed charts without a new version. Each chart is therefore read and
+compared with Bevel's release. A source that the user names may have other content, as long as the patches fit.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.survey import Answer
+
+if TYPE_CHECKING:
+    from bevel_tui.clusters.helm.chart_sources import ChartLocator
+    from bevel_tui.network.model import ChartSource, Network
+    from bevel_tui.records.checks import CheckStatus
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class _Need:
+    """A chart, and the patches of a release that installs it. `origin` is ``ledger`` or ``gateways``."""
+
+    origin: str
+    name: str
+    version: str
+    patches: tuple[str, ...] = ()
+
+
+async def check_charts(
+    network: Network | None,
+    charts: str | None = None,
+    gateway_charts: str | None = None,
+    *,
+    online: bool = True,
+    progress: Callable[[str], None] | None = None,
+) -> list[Answer]:
+    """Check the charts that `network` needs, or else all ledger charts. The two sources are those of the command line."""
+    from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
+    from bevel_tui.network.model import Charts
+
+    preset = Charts() if network is None else network.charts
+    locator = ChartLocator()
+    if progress is not None:
+        locator.report = progress
+    try:
+        needs = _list_needs(network)
+        sources = {
+            "ledger": parse(charts) if charts else preset.ledger,
+            "gateways": parse(gateway_charts) if gateway_charts else preset.gateways,
+        }
+    except BevelError as error:
+        return [Answer(topic="charts", subject="source", status="failed", summary=error.message, remedy=error.remedy)]
+    answers: list[Answer] = []
+    for origin, source in sources.items():
+        if not (own_needs := [need for need in needs if need.origin == origin]):
+            continue
+        is_local = source.path is not None if source else origin == "ledger" and locator.bevel.is_cached()
+        if online or is_local:
+            answers += await _check_source(locator, source, own_needs, are_required=network is not None)
+        else:
+            answers.append(Answer(topic="charts", subject=origin, status="skipped", summary="not checked (--offline)"))
+    return answers
+
+
+def _list_needs(network: Network | None) -> list[_Need]:
+    """Raises BevelError if the network has no plan."""
+    from bevel_tui.clusters.helm import bevel_release
+    from bevel_tui.plan.build import build
+    from bevel_tui.records.steps import ReleaseStep
+
+    if network is None:
+        return [_Need("ledger", name, pin.version) for name, pin in bevel_release.load_release().charts.items()]
+    releases = [step for step in build(network).steps if isinstance(step, ReleaseStep) and step.managed]
+    return sorted({_Need(step.origin, step.chart, step.chart_version, step.patches) for step in releases})
+
+
+async def _check_source(
+    locator: ChartLocator, source: ChartSource | None, needs: Sequence[_Need], *, are_required: bool
+) -> list[Answer]:
+    """Return an answer for each kind of result. Without `are_required`, nobody knows yet which of the charts are needed."""
+    from bevel_tui.clusters.helm import bevel_release
+    from bevel_tui.clusters.helm.private_copy import corrected_content
+
+    release, origin = bevel_release.load_release(), needs[0].origin
+    errors: dict[str, BevelError] = {}
+    changed: set[str] = set()
+
+    async def check(need: _Need) -> None:
+        try:
+            chart = await locator.find(need.name, need.version, source or "public")
+            corrected_content(chart, need.patches)
+        except BevelError as error:
+            errors[need.name] = error
+        else:
+            if need.name in release.charts and chart.digest != release.charts[need.name].digest:
+                changed.add(need.name)
+
+    await asyncio.gather(*map(check, needs))
+    names = {need.name for need in needs}
+    answers = []
+    if good := sorted(names - changed - errors.keys()):
+        listed = ", ".join(good) if are_required else f"{len(good)} of {len(names)} charts"
+        summary = f"as in Bevel {release.tag}: {listed}" if origin == "ledger" else f"available: {listed}"
+        answers.append(Answer(topic="charts", subject=origin, status="ok", summary=summary))
+    if changed := changed - errors.keys():
+        answers.append(
+            Answer(
+                topic="charts",
+                subject=origin,
+                status="warning",
+                summary=f"the content differs from Bevel {release.tag}: {', '.join(sorted(changed))}",
+                remedy="Unless you changed these charts on purpose, remove --charts or charts.ledger to use the default source.",
+            )
+        )
+    is_useless = source is not None and errors.keys() == names
+    names_by_reason: dict[str, list[str]] = {}
+    for name, error in sorted(errors.items()):
+        names_by_reason.setdefault("; ".join(error.details) or error.message, []).append(name)
+    for reason, failed_names in names_by_reason.items():
+        error = errors[failed_names[0]]
+        status: CheckStatus = "failed" if are_required or is_useless or error.code is Code.CHART_DIFFERS else "warning"
+        summary = reason if len(failed_names) == len(names) > 1 else f"{', '.join(failed_names)}: {reason}"
+        answers.append(Answer(topic="charts", subject=origin, status=status, summary=summary, remedy=error.remedy))
+    return answers

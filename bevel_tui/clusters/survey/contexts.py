@@ -1,0 +1,262 @@
+"""Survey of all contexts of a kubeconfig. Each row is updated as soon as its cluster responds.
+
+The clusters are queried in parallel. One that does not respond only uses its own timeout and becomes a row with the
+cause. The survey changes no cluster. Data that may not be read is listed as unread and is not an error.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
+from dataclasses import replace
+from typing import Any, Protocol
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
+from bevel_tui.clusters.survey import providers
+from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights
+from bevel_tui.records.errors import REMEDY, BevelError, Code
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
+from bevel_tui.records.network_record import HOME
+from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.simulation import CONFIGMAP_NAME, CONFIGMAP_NAMESPACE
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.survey import SurveyRow
+from bevel_tui.records.text.shell import quoted
+
+#: timeouts in seconds for the version of a cluster, and then for all other data
+BUDGET = 3.0
+REST = 6.0
+#: maximum number of contexts queried in parallel; more would slow each other down
+AT_ONCE = 24
+_LOG_IN = "Log in again, then run the same command again."
+#: name prefix of bevel-tui's inventories
+_INVENTORY = "bevel-tui-"
+
+#: permissions for a deployment into any namespace; `deploy` reviews those of the plan
+NEEDS = tuple(
+    Need(None, group, resource, verb)
+    for group, resources, verbs in (
+        ("", ("namespaces",), ("get", "create")),
+        ("", ("secrets", "configmaps", "services", "serviceaccounts", "persistentvolumeclaims"), ("create", "patch")),
+        ("", ("pods", "events"), ("list", "watch")),
+        ("", ("pods/log",), ("get",)),
+        ("apps", ("deployments", "statefulsets"), ("create", "patch")),
+        ("batch", ("jobs",), ("create", "watch")),
+        ("rbac.authorization.k8s.io", ("roles", "rolebindings"), ("create",)),
+        ("coordination.k8s.io", ("leases",), ("create",)),
+    )
+    for resource in resources
+    for verb in verbs
+)
+
+
+class SurveyClient(Protocol):
+    """Interface of the client that the survey uses. Tests provide their own."""
+
+    server: str
+
+    async def version(self) -> dict[str, Any]: ...
+    async def request(self, method: str, path: str) -> Any: ...
+    async def get(self, ref: ObjectRef) -> dict[str, Any] | None: ...
+    async def list(
+        self, api_version: str, kind: str, namespace: str | None = None, *, labels: str | None = None
+    ) -> list[dict[str, Any]]: ...
+    async def create(self, obj: Any) -> dict[str, Any]: ...
+    async def close(self) -> None: ...
+
+
+Connect = Callable[[Kubeconfig, str], Awaitable[SurveyClient]]
+
+
+def list_rows(kubeconfig: Kubeconfig) -> tuple[SurveyRow, ...]:
+    """Return a row for every context, in the order of the files, before any query. No I/O."""
+    return tuple(_new_row(kubeconfig, context) for context in kubeconfig.contexts)
+
+
+def _new_row(kubeconfig: Kubeconfig, context: Context) -> SurveyRow:
+    return SurveyRow(
+        context=context.name,
+        server=context.server,
+        user=context.user,
+        file=str(context.file),
+        current=context.name == kubeconfig.current,
+        insecure=context.insecure,
+    )
+
+
+async def survey_contexts(
+    kubeconfig: Kubeconfig,
+    contexts: Iterable[str] | None = None,
+    *,
+    connect: Connect | None = None,
+    budget: float = BUDGET,
+) -> AsyncGenerator[SurveyRow, None]:
+    """Yield the rows of these contexts (default: all) several times each, as data arrives. Ends when all are complete.
+
+    Closing the generator early cancels all queries.
+    """
+    # takes at least 0.3 s; in a thread, so that the caller can draw the screen meanwhile
+    await asyncio.to_thread(_import_client)
+    rows = [_new_row(kubeconfig, c) for c in kubeconfig.contexts if contexts is None or c.name in set(contexts)]
+    queue: asyncio.Queue[SurveyRow] = asyncio.Queue()
+    gate = asyncio.Semaphore(AT_ONCE)
+
+    async def one(row: SurveyRow) -> None:
+        async with gate:
+            await _survey_context(kubeconfig, row, queue.put_nowait, connect or _connect_client, budget)
+
+    tasks = [asyncio.create_task(one(row), name=f"look at {row.context}") for row in rows]
+    rows_by_context: dict[str, SurveyRow] = {}
+    open_rows = {row.context for row in rows}
+    try:
+        while open_rows:
+            row = await queue.get()
+            if row.complete:
+                open_rows.discard(row.context)
+            for changed_row in _merge_row(rows_by_context, row):
+                yield changed_row
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+def _import_client() -> None:
+    import aiohttp
+
+    from bevel_tui.clusters.kube import official_client
+
+    _ = aiohttp, official_client
+
+
+def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[SurveyRow]:
+    """Return the row, and the changed rows of other contexts of the same cluster. Each lists the others."""
+    rows_by_context[row.context] = row
+    if not row.uid:
+        return [row]
+    names = [name for name, known_row in rows_by_context.items() if known_row.uid == row.uid]
+    changed_rows = []
+    for name in names:
+        same_cluster = tuple(sorted(n for n in names if n != name))
+        if name == row.context or rows_by_context[name].same_as != same_cluster:
+            rows_by_context[name] = replace(rows_by_context[name], same_as=same_cluster)
+            changed_rows.append(rows_by_context[name])
+    return changed_rows
+
+
+async def _connect_client(kubeconfig: Kubeconfig, context: str) -> SurveyClient:
+    from bevel_tui.clusters.kube.credentials import load_credentials
+
+    return KubeClient(context, kubeconfig, await load_credentials(kubeconfig, context))
+
+
+async def _survey_context(
+    kubeconfig: Kubeconfig, row: SurveyRow, tell: Callable[[SurveyRow], None], connect: Connect, budget: float
+) -> None:
+    from bevel_tui.clusters.kube import exec_plugins
+    from bevel_tui.clusters.kube.credentials import plugin_of
+
+    plugin = plugin_of(kubeconfig, row.context)
+    row = replace(row, has_plugin=plugin is not None)
+    if plugin is not None and exec_plugins.needs_terminal(plugin):
+        cause = f"{plugin.get('command')} needs your input to log in"
+        tell(replace(row, state="login", cause=cause, remedy="Press L to log in.", complete=True))
+        return
+    row = replace(row, state="asking")
+    tell(row)
+    started = time.monotonic()
+    client: SurveyClient | None = None
+    try:
+        # a plugin starts an interpreter and may contact a remote service, so it gets more time
+        async with asyncio.timeout(budget if plugin is None else budget * 3):
+            client = await connect(kubeconfig.only(row.context), row.context)
+            version = str((await client.version()).get("gitVersion") or "")
+        row = replace(row, state="reachable", version=version, seconds=time.monotonic() - started)
+        tell(row)
+        tell(await _read_details(client, row))
+    except TimeoutError:
+        tell(_mark_dead(row, f"no response within {budget:g} s", REMEDY[Code.CLUSTER_UNREACHABLE]))
+    except ApiError as error:
+        denied = error.status in {401, 403}
+        message = f"access denied: {error.message}" if denied else error.message
+        remedy = REMEDY[Code.ACCESS_DENIED if denied else Code.CLUSTER_UNREACHABLE]
+        tell(_mark_dead(replace(row, is_denied=denied), message, _LOG_IN if error.status == 401 else remedy))
+    except BevelError as error:
+        row = replace(row, is_denied=row.has_plugin and error.code is not Code.CLUSTER_UNREACHABLE)
+        tell(_mark_dead(row, " ".join((error.message, *error.details[:1])), error.remedy))
+    except Exception as error:  # an error in one entry must not affect the others
+        tell(_mark_dead(row, f"{type(error).__name__}: {error}", REMEDY[Code.KUBECONFIG]))
+    finally:
+        if client is not None:
+            await client.close()
+
+
+def _mark_dead(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
+    cause_line = " ".join(cause.split())
+    remedy = remedy.replace(
+        "--context NAME", f"--context {quoted(row.context)}"
+    )  # Return a row with the cause of a failure. The remedy names the context, so that its command can be pasted.
+    return replace(row, state="dead", cause=cause_line[:300], remedy=remedy, complete=True)
+
+
+async def _read_details(client: SurveyClient, row: SurveyRow) -> SurveyRow:
+    """Query everything except the version, in parallel. Data that is refused or late is listed in `unread`."""
+    unread: list[str] = []
+
+    async def asked(what: str, question: Awaitable[Any]) -> Any:
+        try:
+            async with asyncio.timeout(REST):
+                return await question
+        except ApiError as error:
+            if error.status != 404:
+                unread.append(f"{what}: {'not allowed' if error.status == 403 else error.message}")
+        except TimeoutError:
+            unread.append(f"{what}: no response in time")
+        return None
+
+    system, apis, nodes, classes, services, deployments, rights, description, inventories = await asyncio.gather(
+        asked("namespace kube-system", client.get(ObjectRef("v1", "Namespace", "kube-system"))),
+        asked("API groups", client.request("GET", "/apis")),
+        asked("nodes", client.list("v1", "Node")),
+        asked("StorageClasses", client.list("storage.k8s.io/v1", "StorageClass")),
+        asked("Services", client.list("v1", "Service")),
+        asked("Deployments", client.list("apps/v1", "Deployment")),
+        asked("rights", find_missing_rights(client, NEEDS)),
+        asked("sandbox", client.get(ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE))),
+        asked("networks", client.list("v1", "ConfigMap", HOME)),
+    )
+    groups = [str(group.get("name")) for group in (apis or {}).get("groups") or ()]
+    gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
+    kind = providers.detect_provider(row.version, client.server, nodes or (), groups)
+    simulated = description is not None
+    balancer, balancer_reason = providers.load_balancer(kind, services, groups, simulated=simulated)
+    cpu, memory = providers.sum_capacity(nodes) if nodes is not None else (None, None)
+    return replace(
+        row,
+        complete=True,
+        provider=kind,
+        uid=str(get_metadata(system or {}).get("uid") or ""),
+        nodes=None if nodes is None else len(nodes),
+        ready_nodes=None if nodes is None else sum(map(providers.is_ready, nodes)),
+        cpu=cpu,
+        memory=memory,
+        storage_class=providers.default_class(classes or ()),
+        storage_classes=None if classes is None else tuple(c["metadata"]["name"] for c in classes),
+        load_balancer=balancer,
+        load_balancer_why=balancer_reason,
+        missing_rights=None if rights is None else describe_needs(rights),
+        gateways=None if services is None else providers.find_gateways(services, gateways or ()),
+        external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
+        networks=tuple(sorted(_list_networks(inventories or ()))),
+        simulated=simulated,
+        unread=tuple(note for note in unread if not note.startswith(("sandbox", "networks"))),
+    )
+
+
+def _list_networks(inventories: Iterable[dict[str, Any]]) -> Iterable[str]:
+    for inventory in inventories:
+        name = str(inventory["metadata"]["name"])
+        if name.startswith(_INVENTORY) and "network.yaml" in (inventory.get("data") or {}):
+            yield name.removeprefix(_INVENTORY)

@@ -1,0 +1,468 @@
+"""The answers of the wizard. They may have errors, and none is lost.
+
+An answer whose question disappears, such as a setting of another platform, is kept until the question returns. Where
+there is no answer, a proposal applies. `document` returns what would be saved.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import Any
+
+from bevel_tui.network.load import validate_data
+from bevel_tui.network.model import API_VERSION, Network
+from bevel_tui.network.save import to_tree
+from bevel_tui.network.wizard import proposals
+from bevel_tui.network.wizard.fields import field
+from bevel_tui.network.wizard.proposals import proposal, role_field
+from bevel_tui.platforms.registry import PLATFORMS, platform
+from bevel_tui.records.pods import merge_trees
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
+from bevel_tui.records.survey import SurveyRow
+from bevel_tui.records.text.address_names import AUTO
+
+#: first part of the path of answers that a preset does not store directly
+SWITCH = "~"
+#: switches and their answers; the first one is the default and leaves the section out of the preset
+SWITCHES: Mapping[str, tuple[str, ...]] = {
+    "keys": ("secrets", "vault"),
+    "images": ("public", "private"),
+    "charts": ("default", "path", "repository", "oci"),
+    "gateway-charts": ("default", "path", "repository", "oci"),
+    "edge": ("install", "existing"),
+    "names": ("domain", "address"),
+    "monitoring": ("none", "prometheus"),
+    "reach": ("everyone", "ranges", "token", "no-rpc"),
+}
+#: the answers about who may reach the network that narrow JSON-RPC, and their values of `exposure.rpc`
+RPC_ANSWERS = {"token": "token", "no-rpc": "none"}
+
+
+@dataclass(frozen=True, slots=True)
+class Judgement:
+    """The result of validation: the Network if there are no errors, and all problems."""
+
+    network: Network | None
+    problems: tuple[PresetProblem, ...]
+
+    def at(self, path: YamlPath) -> tuple[PresetProblem, ...]:
+        """The problems of one field. For lists and mappings, also those of the values in them."""
+        return tuple(p for p in self.problems if place(p)[: len(path)] == path)
+
+    @property
+    def errors(self) -> tuple[PresetProblem, ...]:
+        """Problems that prevent a deployment."""
+        return tuple(p for p in self.problems if p.severity == "error")
+
+
+def place(problem: PresetProblem) -> YamlPath:
+    """The path of the field that a problem belongs to. For a missing value, the path where it should be."""
+    return (*problem.path, problem.field) if problem.code == "missing" else problem.path
+
+
+class Draft:
+    """Answers by their path in the preset. Paths that start with `SWITCH` are switches; a switch of one cluster ends
+    with the position of the cluster.
+    """
+
+    def __init__(self) -> None:
+        self._tree: dict[str, Any] = {"gateway": {}, "clusters": [], "organizations": [], "dns": {}}
+        self._platform: str | None = None
+        self._settings: dict[str, dict[str, Any]] = {}
+        self._switches: dict[tuple[str, ...], str] = {}
+        self._parked: dict[str, dict[str, Any]] = {}
+        self._facts: dict[str, SurveyRow] = {}
+        self._judged: Judgement | None = None
+        #: False if the answers came from a preset. Its network may be running, and then keeps what the preset omits
+        self.is_new = True
+        #: whether the answers came from a preset with the section `exposure`, which stays also without a gateway
+        self._has_exposure = False
+        #: cluster and its organizations, while another cluster has the same name
+        self._residents: dict[int, list[dict[str, Any]]] = {}
+
+    @classmethod
+    def of(cls, network: Network) -> Draft:
+        """The answers that lead to a Network. None of them is a proposal."""
+        draft = cls()
+        tree = to_tree(network)
+        draft.is_new = False
+        draft._platform = network.platform.type
+        draft._settings[network.platform.type] = {k: v for k, v in tree.pop("platform").items() if k != "type"}
+        for name in ("apiVersion", "kind"):
+            tree.pop(name)
+        tree.setdefault("dns", {})
+        tree["gateway"] = network.gateway.model_dump(mode="json")
+        if network.gateway.type != "ambassador":
+            tree["gateway"].pop("edition")
+        tree["dns"].setdefault("mode", network.dns.mode)
+        draft._tree = tree
+        roles_key = role_field(network.platform.type)
+        for entry, organization in zip(tree["organizations"], network.organizations, strict=True):
+            roles = getattr(organization, roles_key)
+            if roles is None:
+                roles = type(organization).model_fields[roles_key].annotation.__args__[0]()  # type: ignore[union-attr]
+            answers = roles.model_dump(mode="json")
+            if roles_key not in entry:  # an empty list would count as an answer, and add the section to the preset
+                answers = {key: value for key, value in answers.items() if value != []}
+            entry[roles_key] = {**answers, **entry.get(roles_key, {})}
+        draft._switches[("keys",)] = "vault" if network.vault else "secrets"
+        draft._switches[("images",)] = "private" if network.registry else "public"
+        draft._switches[("monitoring",)] = "prometheus" if network.monitoring else "none"
+        exposure = tree.get("exposure", {})
+        draft._has_exposure = bool(exposure)
+        by_ranges = "ranges" if exposure.get("source_ranges") else "everyone"
+        draft._switches[("reach",)] = next(
+            (name for name, rpc in RPC_ANSWERS.items() if exposure.get("rpc") == rpc), by_ranges
+        )
+        if all(entry.get("domain") == AUTO for entry in tree["clusters"]):
+            draft._switches[("names",)] = "address"
+            for entry in tree["clusters"]:
+                del entry["domain"]
+        for switch, source in (("charts", network.charts.ledger), ("gateway-charts", network.charts.gateways)):
+            if source is not None:
+                kinds = ("path", "repository", "oci")
+                draft._switches[(switch,)] = next(kind for kind in kinds if getattr(source, kind) is not None)
+        for i, cluster in enumerate(network.clusters):
+            if cluster.existing_gateway is not None:
+                draft._switches["edge", str(i)] = "existing"
+        return draft
+
+    def load(self, network: Network | None) -> None:
+        """Replace all answers with those that lead to a Network, or with none. The facts about clusters stay."""
+        other = Draft() if network is None else Draft.of(network)
+        vars(self).update(vars(other), _facts=self._facts)
+
+    # ------------------------------------------------------------ asking and answering
+
+    @property
+    def platform(self) -> str:
+        """The chosen or proposed platform."""
+        return self._platform or proposals.PLATFORM
+
+    @property
+    def gateway(self) -> str:
+        """The chosen or proposed gateway."""
+        return str(self._tree["gateway"].get("type") or proposals.propose_gateway(self))
+
+    @property
+    def clusters(self) -> Sequence[Mapping[str, Any]]:
+        """The answers for each cluster, without proposals."""
+        return self._tree["clusters"]  # type: ignore[no-any-return]
+
+    @property
+    def organizations(self) -> Sequence[Mapping[str, Any]]:
+        """The answers for each organization, without proposals. Without any answer, as many as are proposed."""
+        organizations: list[dict[str, Any]] = self._tree["organizations"]
+        if not organizations and self.clusters:
+            organizations.extend({} for _ in range(proposals.organization_count(len(self.clusters))))
+        return organizations
+
+    def get(self, path: YamlPath) -> Any:
+        """The answer at a path, else the proposal, else None."""
+        if path[0] == SWITCH:
+            return self._switches.get(tuple(map(str, path[1:]))) or self._propose_switch(str(path[1]))
+        answer = self.said(path)
+        return proposal(self, path) if answer is None else answer
+
+    def _propose_switch(self, name: str) -> str:
+        """Without a token, everybody who reaches the gateway of a real cluster can send transactions."""
+        needs_token = name == "reach" and platform(self.platform).narrows_rpc and not proposals.is_trial(self)
+        return "token" if needs_token else SWITCHES[name][0]
+
+    def said(self, path: YamlPath) -> Any:
+        """The user's answer at a path, else None."""
+        if path == ("platform", "type"):
+            return self._platform
+        node: Any = self._tree
+        if path[0] == "platform":
+            node, path = self._settings.get(self.platform, {}), path[1:]
+        for part in path:
+            try:
+                node = node[part]
+            except (KeyError, IndexError, TypeError):
+                return None
+        return node
+
+    def set(self, path: YamlPath, value: Any) -> None:
+        """Set an answer; None removes it. When a cluster is renamed, its organizations follow."""
+        self._judged = None
+        if path[0] == SWITCH:
+            self._switches[tuple(map(str, path[1:]))] = value
+            return
+        if path == ("platform", "type"):
+            self._platform = value
+            return
+        renames = path[0] == "clusters" and path[2:] == ("name",)
+        old = str(self.get(path)) if renames else ""
+        node: Any = self._tree
+        if path[0] == "platform":
+            node, path = self._settings.setdefault(self.platform, {}), path[1:]
+        for part, after in pairwise(path):
+            node = _get_or_create(node, part, [] if isinstance(after, int) else {})
+        if value is None:
+            node.pop(path[-1], None)
+        else:
+            node[path[-1]] = value
+        if renames:
+            self._move_residents(int(path[1]), old)
+
+    def _move_residents(self, index: int, old: str) -> None:
+        """Let organizations follow a renamed cluster. While the user types, two clusters may have the same name for a
+        moment.
+        """
+        new = str(self.get(("clusters", index, "name")))
+        if index in self._residents:
+            residents = self._residents.pop(index)
+        else:
+            other_residents = {id(entry) for entries in self._residents.values() for entry in entries}
+            organizations_here = [entry for entry in self._tree["organizations"] if entry.get("cluster") == old]
+            residents = [entry for entry in organizations_here if id(entry) not in other_residents]
+        for entry in residents:
+            entry["cluster"] = new
+        if any(self.get(("clusters", i, "name")) == new for i in range(len(self.clusters)) if i != index):
+            self._residents[index] = residents
+
+    # ------------------------------------------------------------ clusters
+
+    def learn(self, row: SurveyRow) -> None:
+        """Store what the survey found in a cluster. Proposals for the cluster use it."""
+        self._judged = None
+        self._facts[row.context] = row
+
+    def facts(self, index: int) -> SurveyRow | None:
+        """The known facts of the cluster at a position."""
+        return self._facts.get(str(self.clusters[index].get("context", "")))
+
+    def pick(self, contexts: Sequence[str]) -> None:
+        """Use these contexts, in this order. The answers for a removed context are kept in case it returns."""
+        self._judged = None
+        self._residents.clear()
+        organizations = self._tree["organizations"]
+        if not any(organizations) and len(organizations) == proposals.organization_count(len(self.clusters)):
+            organizations.clear()  # they are only proposed, so their number follows the clusters
+        edges = {c["context"]: self._switches.pop(("edge", str(i)), None) for i, c in enumerate(self.clusters)}
+        for entry in self._tree["clusters"]:
+            self._parked[entry["context"]] = entry
+        self._tree["clusters"] = [self._parked.get(context, {"context": context}) for context in contexts]
+        for i, context in enumerate(contexts):
+            if edges.get(context):
+                self._switches["edge", str(i)] = str(edges[context])
+
+    @property
+    def contexts(self) -> tuple[str, ...]:
+        """The selected contexts."""
+        return tuple(str(cluster["context"]) for cluster in self.clusters)
+
+    # ------------------------------------------------------------ organizations
+
+    def add_organization(self) -> int:
+        """Add an organization with proposed answers. Returns its position."""
+        self._judged = None
+        self._tree["organizations"] = [*self.organizations, {}]
+        return len(self._tree["organizations"]) - 1
+
+    def remove_organization(self, index: int) -> None:
+        """Remove an organization, unless it is the last one."""
+        self._judged = None
+        if len(self.organizations) > 1:
+            self._fix_names()
+            del self._tree["organizations"][index]
+
+    def move_organization(self, index: int, by: int) -> int:
+        """Move an organization up or down; the first one founds the network. Returns its new position."""
+        self._judged = None
+        organizations = self._tree["organizations"] = list(self.organizations)
+        target = min(max(index + by, 0), len(organizations) - 1)
+        self._fix_names()
+        organizations.insert(target, organizations.pop(index))
+        return target
+
+    def _fix_names(self) -> None:
+        """Turn proposed names and clusters into answers. They depend on the position, and must not change when it does."""
+        for i, entry in enumerate(self._tree["organizations"]):
+            for key in ("name", "cluster"):
+                entry.setdefault(key, self.get(("organizations", i, key)))
+
+    # ------------------------------------------------------------ the document
+
+    def document(self) -> dict[str, Any]:
+        """The preset as plain data: answers and proposals."""
+        tree = copy.deepcopy(self._tree)
+        preset: dict[str, Any] = {"apiVersion": API_VERSION, "kind": "Network", "name": self.get(("name",))}
+        platform = {"type": self.platform, **copy.deepcopy(self._settings.get(self.platform, {}))}
+        for key, entries in platform.items():
+            if isinstance(entries, list) and all(isinstance(entry, dict) for entry in entries):
+                platform[key] = [self._entry(("platform", key, i), entry) for i, entry in enumerate(entries) if entry]
+        if self.is_new:  # with these, an export of the preset is the same network
+            preset["defaults"] = self.get(("defaults",))
+            platform |= {key: self.get(("platform", key)) for key in proposals.new_settings(self)}
+            self._add_proposed_settings(platform)
+            tree["pods"] = {"size": self.get(("pods", "size")), **tree.get("pods", {})}
+        preset["platform"] = _without_empty(platform)
+        gateway = {"type": self.gateway, "p2p_ports": self.get(("gateway", "p2p_ports")), **tree.pop("gateway")}
+        if self.gateway != "ambassador":
+            gateway.pop("edition", None)
+        preset["gateway"] = _without_empty(gateway)
+        preset["clusters"] = [self._cluster(i, entry) for i, entry in enumerate(tree.pop("clusters"))]
+        entries = copy.deepcopy([dict(entry) for entry in self.organizations])
+        tree.pop("organizations")
+        preset["organizations"] = [self._organization(i, entry) for i, entry in enumerate(entries)]
+        preset["dns"] = self._dns(tree.pop("dns"))
+        if self.get((SWITCH, "keys")) == "secrets":
+            tree.pop("vault", None)
+        else:
+            tree.setdefault("vault", {})
+        if self.get((SWITCH, "images")) == "public":
+            tree.pop("registry", None)
+        else:
+            tree.setdefault("registry", {})
+        if self.get((SWITCH, "monitoring")) == "none":
+            tree.pop("monitoring", None)
+        else:
+            tree.setdefault("monitoring", {})
+        preset["charts"] = self._charts(tree.pop("charts", {}))
+        preset["exposure"] = self._exposure(tree.pop("exposure", {}))
+        preset["pods"] = _without_empty(tree.pop("pods", {}))
+        for section in ("charts", "dns", "exposure", "pods"):
+            if not preset[section]:
+                del preset[section]
+        return {**preset, **tree}
+
+    @property
+    def by_address(self) -> bool:
+        """Whether nodes find each other by address, so that no domain is needed."""
+        return platform(self.platform).nodes_by_address
+
+    @property
+    def has_address_names(self) -> bool:
+        """Whether the clusters have no domain, and their names contain the address of the gateway."""
+        return self.get((SWITCH, "names")) == "address" and self.gateway != "none" and not self.by_address
+
+    @property
+    def reach(self) -> str:
+        """Who may reach the network. An answer about JSON-RPC waits while the platform has none."""
+        answer = str(self.get((SWITCH, "reach")))
+        if answer in RPC_ANSWERS and not platform(self.platform).narrows_rpc:
+            return "ranges" if self.said(("exposure", "source_ranges")) else "everyone"
+        return answer
+
+    def _exposure(self, entry: dict[str, Any]) -> dict[str, Any]:
+        if self.gateway == "none" and not self._has_exposure:  # the question is not asked
+            return {}
+        entry["rpc"] = RPC_ANSWERS.get(self.reach)
+        if self.reach == "everyone":
+            entry.pop("source_ranges", None)
+        if self.reach != "token":
+            entry.pop("rpc_token", None)
+        return _without_empty(entry)
+
+    def _add_proposed_settings(self, settings: dict[str, Any]) -> None:
+        for key, proposed in platform(self.platform).proposed_settings.items():
+            if isinstance(proposed, Mapping):
+                entries = settings.get(key) or [self._entry(("platform", key, 0), {})]
+                settings[key] = [{**entry, **merge_trees(copy.deepcopy(proposed), entry)} for entry in entries]
+            else:
+                settings[key] = self.get(("platform", key))
+
+    def _entry(self, root: YamlPath, entry: dict[str, Any]) -> dict[str, Any]:
+        """An entry of a platform's list with its proposed name, and without sections whose answers were all removed."""
+        return _without_empty({"name": self.get((*root, "name")), **entry})
+
+    def _cluster(self, index: int, entry: dict[str, Any]) -> dict[str, Any]:
+        entry["name"] = self.get(("clusters", index, "name"))
+        for key in ("provider",) if self.gateway == "none" else ("provider", "domain"):
+            entry[key] = self.get(("clusters", index, key))
+        if self.has_address_names:
+            entry["domain"] = AUTO
+        if self.by_address or self.gateway == "none":
+            entry.pop("domain", None)
+        if self.gateway == "none":
+            entry.pop("gateway_annotations", None)
+        entry.pop("existing_gateway", None)
+        if keys := self.list_existing_keys(index):
+            answers = {key: self.get(("clusters", index, "existing_gateway", key)) for key in keys}
+            answers["address"] = self.said(("clusters", index, "existing_gateway", "address"))
+            entry["existing_gateway"] = _without_empty(answers)
+        return _without_empty(entry, keep=("existing_gateway",))
+
+    def list_existing_keys(self, index: int) -> tuple[str, ...]:
+        """The fields that name the existing gateway of a cluster. Empty if it uses none."""
+        if self.gateway == "gateway-api":
+            return ("namespace", "name")
+        if self.gateway == "none" or self.get((SWITCH, "edge", index)) == "install":
+            return ()
+        return ("namespace", "service", "ingress_class") if self.gateway == "haproxy" else ("namespace", "service")
+
+    def _organization(self, index: int, entry: dict[str, Any]) -> dict[str, Any]:
+        for key in ("name", "cluster"):
+            entry[key] = self.get(("organizations", index, key))
+        roles_key = role_field(self.platform)
+        for other_key in dict.fromkeys(record.roles_field for record in PLATFORMS.values()):
+            if other_key != roles_key:
+                entry.pop(other_key, None)
+        proposed = proposals.roles(self.platform, index, len(self.organizations))
+        entry[roles_key] = {**proposed, **entry.get(roles_key, {})}
+        if all(
+            field(("organizations", index, roles_key, key)).default == value for key, value in entry[roles_key].items()
+        ):
+            del entry[roles_key]  # these are the model's defaults
+        return _without_empty(entry, keep=(roles_key,))
+
+    def _dns(self, entry: dict[str, Any]) -> dict[str, Any]:
+        mode = self.get(("dns", "mode"))
+        if mode is not None:
+            entry["mode"] = mode
+        if "rfc2136" not in self.dns_modes():
+            entry.pop("rfc2136", None)
+        else:
+            entry.setdefault("rfc2136", {})
+        return _without_empty(entry, keep=("rfc2136",))
+
+    def dns_modes(self) -> frozenset[str]:
+        """The DNS modes in use, of the network and of clusters with a mode of their own."""
+        network = self.get(("dns", "mode")) or "manual"
+        cluster_modes = [self.get(("clusters", i, "dns")) or network for i in range(len(self.clusters))]
+        return frozenset([*cluster_modes] or [network])
+
+    def _charts(self, entry: dict[str, Any]) -> dict[str, Any]:
+        chart_sources = {}
+        for switch, key in (("charts", "ledger"), ("gateway-charts", "gateways")):
+            chosen = self.get((SWITCH, switch))
+            source = dict(entry.get(key) or {})
+            if chosen != "default":
+                chart_sources[key] = {k: v for k, v in source.items() if k in (chosen, "digests")}
+        return chart_sources
+
+    def judge(self) -> Judgement:
+        """Validate the answers. Returns the same object until an answer changes."""
+        if self._judged is None:
+            network, problems = validate_data(self.document())
+            if self.gateway != "none" and self.reach == "ranges" and not self.said(("exposure", "source_ranges")):
+                problems.append(
+                    error(
+                        "ranges-missing",
+                        ("exposure", "source_ranges"),
+                        "needs at least one range, or everyone can connect",
+                    )
+                )
+            if any(p.severity == "error" for p in problems):
+                network = None
+            self._judged = Judgement(network, tuple(problems))
+        return self._judged
+
+
+def _get_or_create(node: Any, part: str | int, empty: Any) -> Any:
+    """The value at `part`. Missing lists and mappings are created."""
+    if isinstance(node, list):
+        while len(node) <= int(part):
+            node.append({})
+        return node[int(part)]
+    return node.setdefault(part, empty)
+
+
+def _without_empty(entry: dict[str, Any], keep: tuple[str, ...] = ()) -> dict[str, Any]:
+    """The data without empty values, except for the sections in `keep`."""
+    return {k: v for k, v in entry.items() if k in keep or (v is not None and v not in ({}, [], ""))}

@@ -1,0 +1,196 @@
+"""The declaration of each option, taken from the Network's models: label, help, choices and default.
+
+A field converts typed text into a value and back. It does not validate: `network.wizard.answers` does.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cache
+from typing import Any, Literal
+
+from bevel_tui.network import schema
+from bevel_tui.network.wizard.labels import Label, find_label, find_question
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.preset_problem import YamlPath
+
+Kind = Literal["choice", "text", "number", "flag", "secret", "list", "map"]
+
+#: labels that differ from the field's name
+_LABELS = {
+    "api_version": "Format",
+    "ca": "CA certificate",
+    "ca_admin": "CA admin password",
+    "chain_id": "Chain ID",
+    "evm_version": "EVM version",
+    "class": "StorageClass",
+    "cli": "CLI",
+    "context": "Context",
+    "dns": "DNS mode",
+    "ipfs": "IPFS nodes",
+    "key": "TSIG key",
+    "key_algorithm": "TSIG algorithm",
+    "key_name": "TSIG key name",
+    "managed": "You deploy it",
+    "oci": "OCI registry",
+    "p2p_ports": "P2P ports",
+    "public_ip": "Public IPv4",
+    "path": "Folder",
+    "repository": "Helm repository",
+    "server": "Server",
+    "state": "Deployed",
+    "ttl": "TTL in seconds",
+    "type": "Type",
+    "block_period": "Block period",
+}
+#: fields whose name means something else in another section
+_LABELS_AT: dict[YamlPath, str] = {
+    ("name",): "Network name",
+    ("platform", "type"): "Ledger",
+    ("gateway", "type"): "Gateway",
+    ("dns", "mode"): "DNS mode",
+    ("dns", "service"): "Service for names",
+    ("registry", "server"): "Registry",
+    ("vault", "address"): "Vault address",
+    ("platform", "password"): "Passwords",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Field:
+    """One option at one place of the preset.
+
+    `help` is the schema's description. `default` applies without an answer; None means that there is none. `advanced`
+    fields have a default that suits most networks.
+    """
+
+    path: YamlPath
+    label: str
+    kind: Kind
+    help: str
+    choices: tuple[str, ...] = ()
+    default: Any = None
+    example: str = ""
+    advanced: bool = False
+    whole: bool = True
+
+    @property
+    def id(self) -> str:
+        """The path as one word, for widget ids: ``clusters-0-domain``."""
+        return "-".join(str(part) for part in self.path).replace("_", "-").replace("~", "switch")
+
+    @property
+    def question(self) -> str:
+        """The question of a choice whose values are listed with their help. Empty for other fields."""
+        return find_question(self.path) if self.kind == "choice" else ""
+
+    def describe(self, value: str) -> Label:
+        """The label and the help of one of `choices`."""
+        return find_label(self.path, value)
+
+    def show(self, value: Any) -> str:
+        """A value as text; None is the empty text."""
+        if value is None:
+            return ""
+        if isinstance(value, bool):
+            return "yes" if value else "no"
+        if isinstance(value, list | tuple):
+            return ", ".join(str(item) for item in value)
+        if isinstance(value, dict):
+            if self.kind == "secret":
+                return ", ".join(f"{key}:{item}" for key, item in value.items())
+            return ", ".join(f"{key}={item}" for key, item in value.items())
+        return str(value)
+
+    def read(self, text: str) -> Any:
+        """The value of a typed text; None for an empty one. Text that does not fit the kind stays text, and the models
+        report it.
+        """
+        text = text.strip()
+        if not text:
+            return None
+        if self.kind == "number":
+            return _parse_number(text, self.whole)
+        if self.kind == "flag":
+            folded = text.lower()
+            return True if folded in {"yes", "y", "true"} else False if folded in {"no", "n", "false"} else text
+        if self.kind == "secret":
+            source, colon, reference = text.partition(":")
+            return {source: reference.strip()} if colon and source in {"env", "file"} and reference.strip() else text
+        if self.kind == "list":
+            return [item.strip() for item in text.split(",") if item.strip()]
+        if self.kind == "map":
+            pairs = [item.partition("=") for item in text.split(",") if item.strip()]
+            return {k.strip(): v.strip() for k, _, v in pairs} if all(eq for _, eq, _ in pairs) else text
+        return text
+
+
+def _parse_number(text: str, whole: bool) -> int | float | str:
+    if text.removeprefix("-").isdecimal() and text.isascii() and len(text) < 19:
+        return int(text)
+    try:
+        return text if whole else float(text)
+    except ValueError:
+        return text
+
+
+@cache
+def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Field:
+    """The declaration of the option at `path`. `platform` is needed for paths below ``platform``.
+
+    Raises KeyError if presets have no such option.
+    """
+    nodes = _schema_nodes(path)
+    if path[0] == "platform" and len(path) == 2 and path[1] != "type":
+        nodes = [node for node, of in _platform_nodes(path) if of == platform]
+    if not nodes:
+        raise KeyError(path)
+    node, name = nodes[0], str(path[-1])
+    kind, choices = _field_kind(nodes)
+    platform_labels = PLATFORMS[platform].labels if platform in PLATFORMS else {}
+    return Field(
+        path,
+        _LABELS_AT.get(path) or platform_labels.get(name) or _LABELS.get(name) or name.replace("_", " ").capitalize(),
+        kind,
+        node.get("description", ""),
+        choices,
+        node.get("default"),
+        str((node.get("examples") or [""])[0]),
+        advanced,
+        node.get("type") == "integer",
+    )
+
+
+@cache
+def _schema_nodes(path: YamlPath) -> list[dict[str, Any]]:
+    return schema.at(path)
+
+
+@cache
+def _platform_nodes(path: YamlPath) -> list[tuple[dict[str, Any], str]]:
+    """The schemas at a path below ``platform``, each with the platform that has the option."""
+    nodes = []
+    for parent in schema.at(("platform",)):
+        properties = parent.get("properties", {})
+        kind = properties.get("type", {}).get("const", "")
+        if len(path) == 2 and path[1] in properties:
+            description = properties[path[1]].get("description")
+            same = [node for node in schema.at(path) if node.get("description") == description]
+            nodes += [(same[0], kind)] if same else []
+    return nodes
+
+
+def _field_kind(nodes: list[dict[str, Any]]) -> tuple[Kind, tuple[str, ...]]:
+    node = nodes[0]
+    choices = tuple(
+        str(choice)
+        for n in nodes
+        for choice in n.get("enum", [n["const"]] if "const" in n else [])
+        if choice is not None
+    )
+    if choices and "pattern" not in node:  # a domain can also be ``auto``
+        return "choice", choices
+    if set(node.get("properties", {})) == {"env", "file"}:
+        return "secret", ()
+    kinds: dict[str, Kind] = {"integer": "number", "number": "number", "boolean": "flag", "array": "list"}
+    return ("map" if node.get("type") == "object" else kinds.get(str(node.get("type")), "text")), ()

@@ -1,0 +1,346 @@
+"""The wizard's questions, in order. They depend on the answers so far.
+
+A section is one step of the wizard on screen, and one part of `bevel-tui setup --plain`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bevel_tui.network import schema
+from bevel_tui.network.wizard import tables
+from bevel_tui.network.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, Judgement, place
+from bevel_tui.network.wizard.fields import Field, field
+from bevel_tui.network.wizard.labels import find_question
+from bevel_tui.network.wizard.proposals import role_field
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.platforms.registry import platform as record_of
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath
+
+
+@dataclass(frozen=True, slots=True)
+class FieldGroup:
+    """Fields under one heading. `index` is the position of their cluster or organization."""
+
+    title: str
+    fields: tuple[Field, ...]
+    note: str = ""
+    index: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Section:
+    """The questions of one step. `roots` are the parts of a preset whose problems belong to this step if no field shows
+    them.
+    """
+
+    id: str
+    title: str
+    sentence: str
+    groups: Callable[[Draft], tuple[FieldGroup, ...]]
+    roots: tuple[str, ...] = ()
+
+
+def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
+    path = (SWITCH, name)
+    return Field(
+        path, label, "choice", find_question(path) or label, SWITCHES[name], SWITCHES[name][0], advanced=advanced
+    )
+
+
+# ---------------------------------------------------------------- clusters
+
+
+def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
+    """Name and storage of each selected cluster."""
+    return tuple(
+        FieldGroup(
+            str(draft.get(("clusters", i, "name"))),
+            (
+                replace(field(("clusters", i, "name")), label="Name in the network"),
+                field(("clusters", i, "provider"), advanced=True),
+                field(("clusters", i, "storage", "class"), advanced=True),
+            ),
+            f"context {cluster['context']}",
+            i,
+        )
+        for i, cluster in enumerate(draft.clusters)
+    )
+
+
+# ---------------------------------------------------------------- platform
+
+
+def platform(draft: Draft) -> tuple[FieldGroup, ...]:
+    """The ledger and its settings."""
+    kind = draft.platform
+    record = record_of(kind)
+    names = [n for n in _settings_of(kind) if n not in ("type", *record.settings_not_asked)]
+    names.sort(key=lambda name: name not in record.main_settings)
+    settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
+    settings.sort(key=lambda setting: (setting.advanced, bool(setting.question)))
+    return (FieldGroup("", (field(("platform", "type")), field(("name",)), *settings)),)
+
+
+def _settings_of(kind: str) -> list[str]:
+    for node in schema.at(("platform",)):
+        properties: dict[str, Any] = node.get("properties", {})
+        if properties.get("type", {}).get("const") == kind:
+            return list(properties)
+    return []
+
+
+# ---------------------------------------------------------------- gateway
+
+
+def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
+    """The gateway, and its settings for each cluster."""
+    kind = draft.gateway
+    first = [field(("gateway", "type"))]
+    if kind == "ambassador":
+        first.append(field(("gateway", "edition"), advanced=True))
+    if (kind != "none" and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
+        first.append(field(("gateway", "p2p_ports"), advanced=True))
+    if kind != "none" and not draft.by_address:
+        first.insert(1, _new_switch("names", "Host names"))
+        if not draft.has_address_names:
+            first[2:2] = [
+                replace(field(("clusters", i, "domain")), label=f"Domain of {draft.get(('clusters', i, 'name'))}")
+                for i in range(len(draft.clusters))
+            ]
+    if draft.has_address_names:
+        first.append(field(("dns", "service"), advanced=True))
+    if kind != "none":
+        first += _ask_who_reaches(draft)
+    groups = [FieldGroup("", tuple(first))]
+    for i, cluster in enumerate(draft.clusters):
+        cluster_fields: list[Field] = []
+        if kind != "none":
+            if kind != "gateway-api":
+                cluster_fields.append(_gateway_switch(i))
+            if keys := draft.list_existing_keys(i):
+                root = ("clusters", i, "existing_gateway")
+                cluster_fields += [field((*root, key), advanced=key == "ingress_class") for key in keys]
+            else:
+                cluster_fields.append(field(("clusters", i, "gateway_annotations"), advanced=True))
+        if draft.by_address:
+            cluster_fields.append(field(("clusters", i, "public_ip")))
+        if cluster_fields:
+            title = f"Cluster {draft.get(('clusters', i, 'name'))}"
+            groups.append(FieldGroup(title, tuple(cluster_fields), f"context {cluster['context']}", i))
+    return tuple(groups)
+
+
+#: the answers to the question who may connect, the safest first
+_REACH = ("token", "ranges", "no-rpc", "everyone")
+
+
+def _ask_who_reaches(draft: Draft) -> list[Field]:
+    has_rpc = record_of(draft.platform).narrows_rpc and bool(schema.at(("exposure", "rpc")))
+    answers = tuple(answer for answer in _REACH if has_rpc or answer not in RPC_ANSWERS)
+    asked = [replace(_new_switch("reach", "Access"), choices=answers)]
+    if draft.reach != "everyone":
+        ranges = field(("exposure", "source_ranges"), advanced=draft.reach != "ranges")
+        asked.append(replace(ranges, label="Address ranges", example="203.0.113.0/24"))
+    if draft.reach == "token":
+        asked.append(replace(field(("exposure", "rpc_token"), advanced=True), label="Token"))
+    return asked
+
+
+def _gateway_switch(index: int) -> Field:
+    return replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
+
+
+# ---------------------------------------------------------------- organizations
+
+
+def organizations(draft: Draft) -> tuple[FieldGroup, ...]:
+    """The organizations with their nodes, then the entries of the platform's other tables."""
+    return tuple(
+        entry(draft, root) for table in tables.list_tables(draft) for root in tables.list_entries(draft, table)
+    )
+
+
+def entry(draft: Draft, root: YamlPath) -> FieldGroup:
+    """The questions about one row of a table."""
+    if root[:-1] == tables.ORGANIZATIONS.path:
+        return organization(draft, int(root[-1]))
+    note = tables.ListTable(root[:-1]).noun
+    if root[0] == "organizations":
+        note += f" of {tables.name_entry(draft, root[:2])}"
+    return FieldGroup(tables.name_entry(draft, root) or note, tables.list_fields(root), note)
+
+
+def organization(draft: Draft, index: int) -> FieldGroup:
+    """The questions about one organization."""
+    root: YamlPath = ("organizations", index)
+    cluster_field = field((*root, "cluster"))
+    names = tuple(str(draft.get(("clusters", i, "name"))) for i in range(len(draft.clusters)))
+    roles = role_field(draft.platform)
+    nodes = [field((*root, roles, key), advanced=key not in _COUNTED) for key in _role_keys(roles)]
+    advanced_fields = [field((*root, key), advanced=True) for key in ("subject", "namespace", "managed", "state")]
+    return FieldGroup(
+        str(draft.get((*root, "name"))),
+        (
+            field((*root, "name")),
+            replace(cluster_field, kind="choice", choices=names),
+            *nodes,
+            *advanced_fields,
+        ),
+        "founder" if index == 0 else "",
+        index,
+    )
+
+
+#: the node counts that the table shows
+_COUNTED = {
+    "validators", "members", "orderers", "peers", "trustee", "endorser", "stewards", "notaries", "nodes", "ipfs",
+}  # fmt: skip
+
+
+def _role_keys(field_name: str) -> list[str]:
+    properties: dict[str, Any] = schema.at(("organizations", 0, field_name))[0].get("properties", {})
+    return [key for key in properties if key != "users"]
+
+
+def counted(draft: Draft) -> tuple[str, ...]:
+    """The node counts that are columns of the table."""
+    return tuple(key for key in _role_keys(role_field(draft.platform)) if key in _COUNTED)
+
+
+# ---------------------------------------------------------------- DNS, secrets, images, charts
+
+
+def services(draft: Draft) -> tuple[FieldGroup, ...]:
+    """DNS records, keys, images and charts."""
+    groups: list[FieldGroup] = []
+    if draft.gateway != "none" and not draft.by_address and not draft.has_address_names:
+        names = [field(("dns", "mode"))]
+        if "rfc2136" in draft.dns_modes():
+            names += [field(("dns", "rfc2136", key)) for key in ("server", "key_name", "key")]
+            names.append(field(("dns", "rfc2136", "key_algorithm"), advanced=True))
+        names += [field(("dns", key), advanced=True) for key in ("resolvers", "ttl")]
+        if len(draft.clusters) > 1:
+            for i in range(len(draft.clusters)):
+                cluster_mode = field(("clusters", i, "dns"), advanced=True)
+                names.append(replace(cluster_mode, label=f"DNS of {draft.get(('clusters', i, 'name'))}"))
+        groups.append(FieldGroup("", tuple(names)))
+    keys = [_new_switch("keys", "Keys")]
+    if draft.get((SWITCH, "keys")) == "vault":
+        keys += [field(("vault", key)) for key in ("address", "token")]
+        keys += [field(("vault", key), advanced=True) for key in ("secret_engine", "ca")]
+    images = [
+        _new_switch("images", "Registry login"),
+        # a login alone moves no image
+        field(("pods", "mirror"), advanced=draft.get((SWITCH, "images")) != "private"),
+    ]
+    if draft.get((SWITCH, "images")) == "private":
+        images += [field(("registry", key)) for key in ("pull_secret", "server", "username", "password")]
+    charts: list[Field] = []
+    for switch, key, label in (("charts", "ledger", "Ledger charts"), ("gateway-charts", "gateways", "Gateway chart")):
+        charts.append(_new_switch(switch, label, advanced=draft.get((SWITCH, switch)) == "default"))
+        chosen = str(draft.get((SWITCH, switch)))
+        if chosen != "default":
+            charts.append(field(("charts", key, chosen)))
+    groups += [
+        FieldGroup("", (field(("pods", "size")),)),
+        FieldGroup("", tuple(keys)),
+        FieldGroup("", tuple(images)),
+        *_monitoring(draft),
+        FieldGroup("", tuple(charts)),
+        FieldGroup(
+            "Checks and placement",
+            (
+                replace(field(("probe", "pods"), advanced=True), label="Check from pods"),
+                replace(field(("probe", "image"), advanced=True), label="Image for checks"),
+                field(("placement", "node_selector"), advanced=True),
+            ),
+        ),
+    ]
+    return tuple(groups)
+
+
+def _monitoring(draft: Draft) -> tuple[FieldGroup, ...]:
+    """The question about Prometheus, for ledgers whose nodes publish metrics."""
+    charts = record_of(draft.platform).planner().behaviours
+    if not any(chart.endswith("monitoring") for chart in charts):
+        return ()
+    fields = [_new_switch("monitoring", "Prometheus")]
+    if draft.get((SWITCH, "monitoring")) == "prometheus":
+        fields.append(replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus"))
+    return (FieldGroup("", tuple(fields)),)
+
+
+def nothing(_draft: Draft) -> tuple[FieldGroup, ...]:
+    """The review asks nothing."""
+    return ()
+
+
+SECTIONS: tuple[Section, ...] = (
+    Section("clusters", "Clusters", "Which clusters does the network run on?", clusters, ("clusters",)),
+    Section("platform", "Ledger", "Which ledger do you need?", platform, ("name", "platform")),
+    Section("gateway", "Gateway", "Which gateway leads into each cluster?", gateway, ("gateway", "exposure")),
+    Section(
+        "organizations",
+        "Organizations",
+        "Who takes part, and with which nodes?",
+        organizations,
+        ("organizations",),
+    ),
+    Section(
+        "services",
+        "Options",
+        "DNS records, sizes, keys, images and monitoring",
+        services,
+        ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods"),
+    ),
+    Section("review", "Review", "Review your answers, then deploy.", nothing),
+)
+
+
+def unasked(draft: Draft) -> tuple[str, ...]:
+    """Parts of the preset that the wizard does not ask for, such as `placement.tolerations`. They stay as they are."""
+    asked_paths = {
+        asked_field.path for section in SECTIONS for group in section.groups(draft) for asked_field in group.fields
+    }
+    unasked_parts = (
+        ".".join(str(part) for part in path if not isinstance(part, int))
+        for path in _unasked_paths(draft.document(), (), asked_paths)
+        # the wizard asks for gateway and DNS only where they matter
+        if path[0] not in ("apiVersion", "kind", "defaults", "gateway", "dns")
+        and path[-1] not in ("context", "kubeconfig")
+        and path != ("exposure", "rpc")  # the switch `reach` answers it
+    )
+    return tuple(dict.fromkeys(unasked_parts))
+
+
+def _unasked_paths(node: Any, path: YamlPath, asked_paths: set[YamlPath]) -> Iterator[YamlPath]:
+    """Yield the shortest paths that have a value and that no question asks for, neither there nor below."""
+    if path in asked_paths or node in (None, {}, [], ()):
+        return
+    items = node.items() if isinstance(node, dict) else enumerate(node) if isinstance(node, (list, tuple)) else ()
+    if not items or not any(asked_path[: len(path)] == path for asked_path in asked_paths):
+        yield path
+        return
+    for key, value in items:
+        yield from _unasked_paths(value, (*path, key), asked_paths)
+
+
+def section_of(problem: PresetProblem, draft: Draft) -> Section:
+    """The section that can correct a problem: the first one with the field, else the one for this part of the preset."""
+    path = place(problem)
+    if problem.code == "domain-missing":
+        return SECTIONS[2]
+    for section in SECTIONS:
+        if any(section_field.path == path for group in section.groups(draft) for section_field in group.fields):
+            return section
+    if any(path[: len(table.path)] == table.path for table in tables.list_tables(draft)):
+        return SECTIONS[3]
+    return next((s for s in SECTIONS if path and path[0] in s.roots), SECTIONS[-1])
+
+
+def errors_of(section: Section, draft: Draft, judgement: Judgement) -> tuple[PresetProblem, ...]:
+    """The errors that can be corrected in a section."""
+    return tuple(problem for problem in judgement.errors if section_of(problem, draft).id == section.id)

@@ -1,0 +1,57 @@
+"""The answers of each step in one line, for the review on screen and for `setup --plain`."""
+
+from __future__ import annotations
+
+from bevel_tui.network.wizard.answers import SWITCH, Draft
+from bevel_tui.network.wizard.choices import describe_trials, name_gateway
+from bevel_tui.network.wizard.fields import field
+from bevel_tui.platforms.registry import PLATFORMS
+
+_ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}
+_DNS = {
+    "manual": "you create the DNS records",
+    "external-dns": "external-dns creates the DNS records",
+    "rfc2136": "bevel-tui creates the DNS records",
+    "skip": "no wait for DNS",
+}
+
+
+def summarize_section(draft: Draft, section: str) -> str:
+    """The answers of the section with this id. Empty for the review."""
+    match section:
+        case "clusters" | "organizations":
+            count = len(draft.clusters if section == "clusters" else draft.organizations)
+            return ", ".join(str(draft.get((section, index, "name"))) for index in range(count)) or "none"
+        case "platform":
+            return f"{PLATFORMS[draft.platform].title} {draft.get(('platform', 'version')) or ''}".strip()
+        case "gateway":
+            name = name_gateway(draft.gateway, draft.get(("gateway", "edition")))
+            ranges = ", ".join(map(str, draft.said(("exposure", "source_ranges")) or ()))
+            return name if draft.gateway == "none" else f"{name}, {_ACCESS.get(draft.reach, f'open only to {ranges}')}"
+        case "services":
+            text = ", ".join(_list_options(draft))
+            return text if text.startswith(("external-dns", "bevel-tui")) else text[:1].upper() + text[1:]
+    return ""
+
+
+def judge_version(draft: Draft) -> tuple[bool, str]:
+    """Whether the chosen version of the ledger has run on real nodes, and a sentence about that."""
+    path = ("platform", "version")
+    return describe_trials(draft.platform, str(draft.get(path) or field(path, draft.platform).default or ""))
+
+
+def _list_options(draft: Draft) -> list[str]:
+    options = []
+    if draft.has_address_names:
+        options.append("host names from the gateway's address")
+    elif draft.gateway != "none" and not draft.by_address:
+        mode = str(draft.get(("dns", "mode")) or "manual")
+        options.append(_DNS.get(mode, f"DNS by {mode}"))
+    if size := draft.get(("pods", "size")):
+        options.append(f"{size} size")
+    options.append("keys also in Vault" if draft.get((SWITCH, "keys")) == "vault" else "keys in Secrets")
+    if draft.get((SWITCH, "images")) == "private":
+        options.append("a private registry")
+    if draft.get((SWITCH, "monitoring")) != "none":
+        options.append("Prometheus")
+    return options

@@ -1,0 +1,141 @@
+"""The `pods` of an adopted network, so that the preset shows them and nodes that join later get the same.
+
+Each running release is compared with the release that the preset would install in its place. So the preset gets only
+the settings in which the network differs from Bevel's charts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any
+
+from pydantic import ValidationError
+
+from bevel_tui.clusters.helm.release_records import objects
+from bevel_tui.clusters.helm.running_values import nest_value
+from bevel_tui.network.model import Network
+from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.platforms.common import pod_policy
+from bevel_tui.platforms.common.adoption_records import AdoptedMember, InstalledRelease
+from bevel_tui.platforms.common.chart_values import text
+from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
+from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.objects import Object, get_name, get_pod_spec
+from bevel_tui.records.pods import RESOURCE_FIELDS, Pods, merge_trees
+from bevel_tui.records.steps import ReleaseStep
+
+#: a dotted path in `pods`, and its value in one place; None if a new release would get that value anyway
+Setting = tuple[str, Any]
+
+
+def describe_pods(network: Network, members: Iterable[AdoptedMember]) -> dict[str, Any]:
+    """Return `pods` with each setting that all its places share, unless a new node would get it anyway."""
+    planned = {
+        (step.organization, step.release): step for step in build(network).steps if isinstance(step, ReleaseStep)
+    }
+    roles = find_roles(network)
+    settings: list[Setting] = []
+    for organization, member in zip(network.organizations, members, strict=True):
+        installed = {release.name: release for release in member.place.releases}
+        for release in releases(network, organization):
+            step = planned.get((organization.name, release.name))
+            if step is not None and release.name in installed:
+                settings += _list_volumes(network, installed[release.name], step, release.role)
+                settings += _list_workload_settings(installed[release.name], step, roles.get(step.id))
+    values_by_path: dict[str, list[Any]] = {}
+    for path, value in settings:
+        values_by_path.setdefault(path, []).append(value)
+    if set(roles.values()) == {"validator"}:  # a first member has the validators' chart, and no other example
+        for field in ("volume", "resources"):
+            values_by_path[f"roles.member.{field}"] = values_by_path.get(f"roles.validator.{field}", [None])
+    pods: dict[str, Any] = {}
+    for path, (first, *others) in values_by_path.items():
+        if first and all(other == first for other in others) and _is_valid(nest_value(path, first)):
+            pods = merge_trees(pods, nest_value(path, first))
+    return pods
+
+
+def _is_valid(pods: Mapping[str, Any]) -> bool:
+    try:
+        Pods.model_validate(pods)
+    except ValidationError:
+        return False
+    return True
+
+
+def _list_volumes(network: Network, release: InstalledRelease, step: ReleaseStep, role: str) -> Iterator[Setting]:
+    for volume in platform(network.platform.type).volumes.get(step.chart, ()):
+        field = "database_volume" if volume.kind == "database" else "volume"
+        size, default = release.text(volume.path), text(step.values, volume.path)
+        yield f"roles.{volume.role or role}.{field}", size if default and size != default else None
+
+
+def _list_workload_settings(release: InstalledRelease, step: ReleaseStep, role: str | None) -> Iterator[Setting]:
+    if role is not None:
+        yield f"roles.{role}.labels", _read_labels(release)
+    # placeholder charts do not have the amounts of Bevel's charts
+    has_own_resources = dict(_find_resources(release.values)) != dict(_find_resources(release.defaults))
+    planned_pods = {(obj["kind"], get_name(obj)): get_pod_spec(obj) for obj in manifests(step)}
+    for workload in _read_workloads(release):
+        pod, planned_pod = get_pod_spec(workload), planned_pods.get((workload["kind"], get_name(workload)))
+        if not planned_pod:
+            continue
+        is_node = role is not None and workload["kind"] != "Job"
+        own_role = "transaction-manager" if get_name(workload).startswith(MANAGER_PREFIX) else role
+        if secrets := [secret["name"] for secret in pod.get("imagePullSecrets") or () if (secret or {}).get("name")]:
+            yield "pull_secret", secrets[0]
+        planned_containers = {container["name"]: container for container in pod_policy.list_containers(planned_pod)}
+        for container in pod_policy.list_containers(pod):
+            if (planned := planned_containers.get(container["name"])) is None:
+                continue
+            yield from _compare_images(str(container.get("image")), planned["image"])
+            purpose = pod_policy.find_purpose(pod, container["name"])
+            if is_node and purpose != "sidecar":
+                amounts = _read_amounts(container) if has_own_resources else None
+                yield f"roles.{own_role}.{RESOURCE_FIELDS[purpose]}", amounts
+
+
+def _read_workloads(release: InstalledRelease) -> list[Object]:
+    try:
+        return [obj for obj in objects(release.manifest) if obj["kind"] in pod_policy.WORKLOADS]
+    except ValueError:  # Helm's parser accepts more than ours
+        return []
+
+
+def _read_labels(release: InstalledRelease) -> dict[str, str]:
+    """The additional labels, which the charts take as a list of maps [besu-node/templates/node-statefulset.yaml]."""
+    entries = release.value("labels.deployment", ())
+    maps = [entry for entry in entries if isinstance(entry, Mapping)] if isinstance(entries, list) else []
+    return {key: str(label) for entry in maps for key, label in entry.items()}
+
+
+def _compare_images(image: str, planned_image: str) -> Iterator[Setting]:
+    """Yield the replacement of an image from another repository. It has no tag if it can follow the planned one."""
+    (repository, tag), (planned_repository, planned_tag) = (
+        pod_policy.split_image(pod_policy.qualify_image(one)) for one in (image, planned_image)
+    )
+    if repository == planned_repository:
+        return
+    if (tag or ":latest") != (planned_tag or ":latest"):
+        repository += tag or ":latest"
+        planned_repository += planned_tag or ":latest"
+    yield "images." + planned_repository.replace(".", "\\."), repository
+
+
+def _find_resources(values: Mapping[str, Any], path: str = "") -> Iterator[tuple[str, Any]]:
+    for key, value in values.items():
+        if key == "resources":
+            yield path, value
+        elif isinstance(value, Mapping):
+            yield from _find_resources(value, f"{path}.{key}")
+
+
+def _read_amounts(container: Object) -> dict[str, dict[str, str]]:
+    resources = container.get("resources") or {}
+    return {
+        bound: amounts
+        for bound in ("requests", "limits")
+        if (amounts := {k: str(v) for k, v in (resources.get(bound) or {}).items() if k in ("cpu", "memory") and v})
+    }

@@ -1,0 +1,283 @@
+"""Read the ledgers in clusters: releases of Helm and Argo CD with their values, ConfigMaps in the same namespaces,
+and gateways.
+
+Nothing is written.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import AsyncExitStack
+from dataclasses import dataclass, field, replace
+from functools import partial
+from types import MappingProxyType
+from typing import Any, NamedTuple
+
+from bevel_tui.clusters.connect_clusters import Connect, cluster_error, connect_client
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.helm.argocd_applications import IN_CLUSTER, application_release, values_files
+from bevel_tui.clusters.helm.release_records import decode
+from bevel_tui.clusters.helm.running_values import RevisionValues, merge_values, nest_value, running
+from bevel_tui.clusters.interfaces import ClusterClient, Objects
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.clusters.survey.providers import find_gateways
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.gitops_releases import running_tags
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, natural_key
+from bevel_tui.platforms.common.module_protocols import Adoption
+from bevel_tui.platforms.registry import PLATFORMS, platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import NETWORK
+from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.survey import FoundGateway
+
+#: labels of Helm's records, without earlier revisions
+_RECORDS = "owner=helm,status!=superseded,status!=uninstalled,status!=uninstalling"
+
+
+class ContextSource(NamedTuple):
+    """A context of one kubeconfig file."""
+
+    kubeconfig: str
+    context: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterContents:
+    """The objects of one cluster. `places` are its namespaces by platform, `managed` the networks that bevel-tui
+    deployed.
+
+    `gateways` is None if Services of the whole cluster cannot be read.
+    """
+
+    context: str
+    places: Mapping[str, Sequence[AdoptedNamespace]]
+    gateways: Sequence[FoundGateway] | None
+    managed: frozenset[str] = frozenset()
+    #: files in a Git repository with further values of a release, by ``context/namespace/release``
+    values_files: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    #: what Helm did not complete, by ``context/namespace/release``: the end of a sentence about the release
+    incomplete: Mapping[str, str] = field(default_factory=dict)
+    #: the kubeconfig and its context, if `context` is another name for the cluster
+    source: ContextSource | None = None
+
+
+async def read_clusters(
+    contexts: Sequence[str],
+    namespaces: Sequence[str] = (),
+    kubeconfig: str | None = None,
+    connect: Connect = connect_client,
+    sources: Mapping[str, ContextSource] = MappingProxyType({}),
+) -> list[ClusterContents]:
+    """Read the clusters of all contexts at the same time, without `namespaces` in all of their namespaces.
+
+    `sources` are further clusters by a name for each.
+
+    Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE, ACCESS_DENIED.
+    """
+    async with AsyncExitStack() as stack:
+
+        async def opened(context: str) -> ClusterClient:
+            source = sources.get(context, ContextSource(kubeconfig or "", context))
+            client = await connect(source.context, source.kubeconfig or None)
+            stack.push_async_callback(client.close)
+            return client
+
+        names = (*contexts, *sources)
+        clients = dict(zip(names, await gather_all(map(opened, names)), strict=True))
+        applied = await _read_applications(clients)
+        clusters = await gather_all(
+            _read_cluster(context, client, namespaces, applied[context]) for context, client in clients.items()
+        )
+        return [replace(cluster, source=sources.get(cluster.context)) for cluster in clusters]
+
+
+async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, list[Mapping[str, Any]]]:
+    """Argo CD's Applications, by the context of their destination cluster."""
+    applications_by_context: dict[str, list[Mapping[str, Any]]] = {context: [] for context in clients}
+    for home, client in clients.items():
+        try:
+            listed_applications = await _list_applications(client)
+        except ApiError as error:
+            raise cluster_error(client, error) from None
+        for application in listed_applications:
+            target = get_spec(application).get("destination") or {}
+            destination = target.get("server") or target.get("name")
+            for context, candidate in clients.items():
+                if context == home if destination in IN_CLUSTER else destination in (candidate.server, context):
+                    applications_by_context[context].append(application)
+    return applications_by_context
+
+
+async def _read_cluster(
+    context: str, client: ClusterClient, namespaces: Sequence[str], applied: Sequence[Mapping[str, Any]]
+) -> ClusterContents:
+    try:
+        # with HELM_DRIVER=configmap, the records are in ConfigMaps
+        homes = (*namespaces, *await _record_namespaces(client, namespaces))
+        stored = [await _list_objects(client, kind, homes, labels=_RECORDS) for kind in ("Secret", "ConfigMap")]
+        secrets = _select_current(record for records in stored for record in records)
+        managed = frozenset(str(labels[NETWORK]) for secret in secrets if NETWORK in (labels := get_labels(secret)))
+        theirs = [s for s in secrets if NETWORK not in get_labels(s)]
+        decoded = await asyncio.to_thread(lambda: [(secret, running(secret)) for secret in theirs])
+        decoded = [
+            secret_and_release
+            for secret_and_release in decoded
+            if not namespaces or secret_and_release[1].namespace in namespaces
+        ]
+        releases = [release for _, release in decoded]
+        charts = {chart: name for name, record in PLATFORMS.items() for chart in record.planner().behaviours}
+        incomplete: dict[str, str] = {}
+        for secret, installed in decoded:
+            status = secret["metadata"]["labels"]["status"]
+            if status == "deployed" or installed.chart not in charts:
+                continue
+            key = f"{context}/{installed.namespace}/{installed.name}"
+            if await _is_in_cluster(client, secret):
+                incomplete[key] = (
+                    f"has the status {status} in Helm, but its objects exist; bevel-tui treats it as installed"
+                )
+            else:
+                incomplete[key] = f"has the status {status} in Helm and has no objects; bevel-tui ignores it"
+                releases.remove(installed)
+        files: dict[str, Sequence[str]] = {}
+        for application in applied:
+            release = application_release(application)
+            if release and release.chart in charts and release.namespace in (namespaces or [release.namespace]):
+                releases.append(await _with_tags(client, release, platform(charts[release.chart]).adoption()))
+                if values_files(application):
+                    files[f"{context}/{release.namespace}/{release.name}"] = values_files(application)
+        places: dict[str, list[AdoptedNamespace]] = {}
+        for namespace in sorted({r.namespace for r in releases if r.chart in charts}):
+            namespace_releases = [r for r in releases if r.namespace == namespace]
+            kind = next(charts[r.chart] for r in namespace_releases if r.chart in charts)
+            maps = await client.list("v1", "ConfigMap", namespace)
+            places.setdefault(kind, []).append(
+                AdoptedNamespace(
+                    cluster=context,
+                    namespace=namespace,
+                    releases=sorted(
+                        map(_convert_release, namespace_releases), key=lambda release: natural_key(release.name)
+                    ),
+                    config_maps={config_map["metadata"]["name"]: config_map.get("data") or {} for config_map in maps},
+                )
+            )
+        return ClusterContents(
+            context=context,
+            places=places,
+            gateways=await _find_gateways(client),
+            managed=managed,
+            values_files=files,
+            incomplete=incomplete,
+        )
+    except ApiError as error:
+        if error.status == 403 and not namespaces:
+            raise BevelError(
+                Code.ACCESS_DENIED,
+                f"You do not have permission to read all namespaces in context {context!r}: {error.message}",
+                remedy="Specify each of the network's namespaces with -n NAMESPACE.",
+            ) from None
+        raise cluster_error(client, error) from None
+    except ValueError as error:
+        raise cluster_error(client, ApiError(200, "Unreadable", str(error))) from None
+
+
+async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -> list[str]:
+    """Other namespaces in which Flux keeps the records of releases in these ones [helm-controller: storageNamespace]."""
+    if not namespaces:
+        return []
+    try:
+        helm_releases = await client.list("helm.toolkit.fluxcd.io/v2", "HelmRelease")
+    except ApiError as error:
+        if error.status in {403, 404}:
+            return []
+        raise
+    specs = [(get_spec(helm_release), str(helm_release["metadata"].get("namespace"))) for helm_release in helm_releases]
+    homes = {
+        str(spec.get("storageNamespace") or home) for spec, home in specs if spec.get("targetNamespace") in namespaces
+    }
+    return sorted(homes - set(namespaces))
+
+
+def _select_current(records: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """The record of each release that describes its objects: the deployed revision, or else the newest one.
+
+    Helm marks a release `failed` if its pods were not ready in time, and leaves them running.
+    """
+    newest_records: dict[tuple[str, str], tuple[bool, int, Mapping[str, Any]]] = {}
+    for record in records:
+        labels = get_labels(record)
+        key = (str(record["metadata"].get("namespace")), str(labels.get("name")))
+        rank = (labels.get("status") == "deployed", int(labels.get("version") or 0))
+        if key not in newest_records or rank > newest_records[key][:2]:
+            newest_records[key] = (*rank, record)
+    return [record for _, _, record in newest_records.values()]
+
+
+async def _is_in_cluster(client: ClusterClient, record: Mapping[str, Any]) -> bool:
+    """Whether the objects of a release exist: one of its workloads, or any object if it has no workload."""
+    release = decode(record)
+    workloads = [ref for ref in release.refs() if ref.kind in {"StatefulSet", "Deployment"}]
+    for ref in workloads or release.refs():
+        place = ref.namespace or release.namespace
+        if await client.get(replace(ref, namespace=place)) is not None:
+            return True
+    return False
+
+
+async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: Adoption | None) -> RevisionValues:
+    """The release with the running versions as defaults, because the Application may not contain the chart's values
+    in Git."""
+    step = ReleaseStep(
+        id=release.name,
+        cluster=client.context,
+        namespace=release.namespace,
+        release=release.name,
+        chart=release.chart,
+        chart_version=release.chart_version,
+        values=release.given,
+    )
+    paths = adoption.DECIDED.get(release.chart, ()) if adoption else ()
+    defaults: dict[str, Any] = {}
+    tags = await evaluate_in(client, lambda now: running_tags(step, paths, partial(now.get, client.context)))
+    for path, tag in tags.items():
+        defaults = merge_values(defaults, nest_value(path, tag))
+    return replace(release, defaults=defaults)
+
+
+async def _list_objects(client: ClusterClient, kind: str, namespaces: Iterable[str], *, labels: str) -> Objects:
+    """Objects of the given namespaces, or of all. Raises ApiError."""
+    if not namespaces:
+        return await client.list("v1", kind, labels=labels)
+    object_lists = await asyncio.gather(
+        *(client.list("v1", kind, namespace, labels=labels) for namespace in namespaces)
+    )
+    return [item for object_list in object_lists for item in object_list]
+
+
+async def _find_gateways(client: ClusterClient) -> Sequence[FoundGateway] | None:
+    try:
+        return find_gateways(await client.list("v1", "Service"))
+    except ApiError as error:
+        if error.status == 403:
+            return None
+        raise
+
+
+def _convert_release(release: RevisionValues) -> InstalledRelease:
+    return InstalledRelease(
+        name=release.name,
+        chart=release.chart,
+        chart_version=release.chart_version,
+        values=release.values,
+        defaults=release.defaults,
+        manager=release.manager,
+        manifest=release.manifest,
+    )
+
+
+async def _list_applications(client: ClusterClient) -> tuple[Object, ...]:
+    return await evaluate_in(client, lambda running: ClusterView(running, client.context).applications())

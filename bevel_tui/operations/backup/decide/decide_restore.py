@@ -1,0 +1,206 @@
+"""What a restore creates, and why it is refused.
+
+After a loss there are no objects that could contradict a backup. The records outlive the organization's namespace, and
+say which network was there, and with which keys. So do the fingerprints on a namespace and on its claims.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, replace
+
+from bevel_tui.network.history import of_data
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network
+from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
+from bevel_tui.operations.backup.encrypted_backup_file import Backup
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
+from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.effects import Effect, Fact
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.permit import Permit
+from bevel_tui.records.labels import HOME, NETWORK
+from bevel_tui.records.objects import Object, get_labels, get_name, get_status, ref_of
+from bevel_tui.records.text.shell import kubectl
+
+
+@dataclass(frozen=True, slots=True)
+class FormerNodes:
+    """The StatefulSets that run in the cluster from which a backup was taken, and the kubeconfig that leads there."""
+
+    identity: str = ""
+    namespace: str = ""
+    names: tuple[str, ...] = ()
+    kubeconfig: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class NodesInFormerCluster(Question[FormerNodes]):
+    """The answer is empty if that cluster does not respond, because it may be lost."""
+
+
+@dataclass(frozen=True, slots=True)
+class RestoreProposal:
+    """The objects to create, and the gate's permit for them."""
+
+    missing: tuple[Object, ...]
+    permit: Permit
+
+
+def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -> RestoreProposal:
+    """`running` knows the target under the name of the backup's cluster. Raises BevelError(destructive-change)."""
+    missing = list_missing_objects(backup, running)
+    restore = _describe_restore(backup, running)
+    effects = [restore]
+    if missing:
+        effects += _compare_records(backup, running, restore)
+        effects += _find_running_twins(backup, running, restore)
+    return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed))
+
+
+def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
+    """The objects that the cluster lacks, without replaced passwords. Raises BevelError if others contradict the backup."""
+    found = apply_to_each(lambda obj: running.get(backup.cluster, ref_of(obj)), backup.objects)
+    history, identity = running.records_in(backup.cluster), _read_identity(backup)
+    recorded = _read_recorded_keys(backup, history)
+    missing: list[Object] = []
+    effects = []
+    for obj, present in zip(backup.objects, found, strict=True):
+        if present is None and not fingerprints.is_replaced(recorded, obj):  # the next deployment generates another one
+            missing.append(obj)
+        elif present is not None and contradicts(obj, present, identity):
+            subject = f"{obj['kind']} {obj['metadata'].get('namespace')}/{get_name(obj)}"
+            effects.append(replace(_describe_restore(backup, running), subject=subject, facts=Fact.OTHER_CONTENT))
+    loss_gate.enforce(loss_gate.judge(effects))
+    return missing
+
+
+def read_deployed_network(backup: Backup) -> Network:
+    """The network as deployed at the time of the backup. Raises BevelError."""
+    saved = _read_saved_records(backup).last_inventory
+    if NETWORK_KEY not in saved:
+        raise BevelError(Code.USAGE, "The backup does not contain the preset used for the deployment.")
+    return parse_stored(saved[NETWORK_KEY], source="the preset in the backup")
+
+
+def list_namespaces(backup: Backup) -> list[str]:
+    """The names of the namespaces in a backup."""
+    return [get_name(obj) for obj in backup.objects if obj["kind"] == "Namespace"]
+
+
+def find_former_nodes(backup: Backup, running: Running) -> FormerNodes:
+    """The answer to `NodesInFormerCluster`, from an observation of that cluster."""
+    identity, kubeconfig = running.identity(backup.cluster), running.clusters[backup.cluster].kubeconfig
+    for namespace in list_namespaces(backup):
+        sets = running.list(backup.cluster, "apps/v1", "StatefulSet", namespace)
+        if names := tuple(get_name(each) for each in sets if get_status(each).get("readyReplicas")):
+            return FormerNodes(identity, namespace, names, kubeconfig)
+    return FormerNodes()
+
+
+def _read_saved_records(backup: Backup) -> StoredHistory:
+    records = stored_records.group_records(obj for obj in backup.objects if obj["metadata"].get("namespace") == HOME)
+    return records.get(backup.network, StoredHistory())
+
+
+def _read_identity(backup: Backup) -> OrganizationIdentity | None:
+    """None if the backup has no preset that this version can read."""
+    with contextlib.suppress(BevelError):
+        return identity_of(read_deployed_network(backup), backup.organization)
+    return None
+
+
+def _read_recorded_keys(backup: Backup, history: StoredHistory) -> fingerprints.Fingerprint:
+    """The organization's fingerprint in the cluster's records. Empty if those come from an older backup."""
+    is_record_older = backup.taken > history.founding_backup != ""
+    return {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
+
+
+def _describe_restore(backup: Backup, running: Running) -> Effect:
+    words = {"network": backup.network, "source": backup.context, "context": running.clusters[backup.cluster].context}
+    return Effect(action="restore", steps=(backup.organization,), organization=backup.organization, words=words)
+
+
+def _find_running_twins(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
+    """The restore beside nodes that run with the same keys in another cluster."""
+    former, identity = running.answer(NodesInFormerCluster()), running.identity(backup.cluster)
+    if not (former.names and former.identity and identity) or former.identity == identity:
+        return []
+    nodes = tuple(f"statefulset/{name}" for name in former.names)
+    command = f"{kubectl(backup.context, former.namespace, kubeconfig=former.kubeconfig)} scale --replicas=0 {' '.join(nodes)}"
+    return [replace(restore, users=nodes, words={**restore.words, "command": command})]
+
+
+def _compare_records(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
+    history, name = running.records_in(backup.cluster), backup.organization
+    contradictions = [*_compare_marks(backup, running), *_compare_history(backup, history)]
+    owners: list[Effect] = []
+    if not history.founding and not history.inventory:
+        contradictions += _compare_neighbours(backup, running)
+        owners = [
+            replace(restore, subject=f"namespace {space}", owner=owner)
+            for space, owner in _find_owners(backup, running)
+        ]
+    consent = replace(restore, facts=Fact.CONTRADICTS_RECORDS, name=name, consents=frozenset({name}))
+    return [*(replace(consent, subject=subject) for subject in contradictions), *owners]
+
+
+def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
+    if (role := history.last_inventory.get("cluster")) and role != backup.cluster:
+        yield f"it is cluster {role} of the network, but the backup is of cluster {backup.cluster}"
+    if fingerprints.read_recorded(history.founding).get(backup.organization):
+        if fingerprints.contradicts(_read_recorded_keys(backup, history), backup.objects):
+            yield "the backup has other keys or another genesis"
+    elif history.inventory and not history.inventory_backup:
+        # Earlier versions recorded no fingerprints. A backup that shares no cluster with the network is of another one.
+        saved, present = (
+            set(cluster_identities.recorded_uids([each.inventory]).values())
+            for each in (_read_saved_records(backup), history)
+        )
+        if saved and present and saved.isdisjoint(present):
+            yield "the backup is of a network in other clusters"
+
+
+def _compare_marks(backup: Backup, running: Running) -> Iterator[str]:
+    """The namespaces and claims whose fingerprints have other keys than the backup."""
+    for namespace in (running.namespace(backup.cluster, name) for name in list_namespaces(backup)):
+        for obj in (namespace.manifest or {}, *namespace.claims):
+            if fingerprints.contradicts(fingerprints.read_mark(obj)[1], backup.objects):
+                yield f"{obj['kind']} {get_name(obj)} was used with other keys"
+
+
+def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
+    """The other organizations in the cluster whose keys are not those that the backup has recorded."""
+    saved = _read_saved_records(backup).founding
+    try:
+        past = of_data(saved)
+    except stored_records.UNREADABLE:  # no record, or one of a newer version
+        return
+    for name, keys in fingerprints.read_recorded(saved).items():
+        neighbour = past.joined.get(name)
+        if neighbour is None or name == backup.organization or neighbour.cluster != backup.cluster:
+            continue
+        with contextlib.suppress(Forbidden):  # the namespace of another operator
+            if fingerprints.contradicts(
+                keys, running.namespace(backup.cluster, namespace_of(past.founding, neighbour)).secrets
+            ):
+                yield f"the backup knows {name} with other keys"
+
+
+def _find_owners(backup: Backup, running: Running) -> Iterator[tuple[str, str]]:
+    """Pairs (namespace, network) for each inventory that has an organization of that name in the backup's namespace."""
+    for record in running.list(backup.cluster, "v1", "ConfigMap", HOME, labels=NETWORK):
+        data = record.get("data") or {}
+        try:
+            other = parse_stored(data[NETWORK_KEY], source=get_name(record))
+        except (KeyError, BevelError):  # another kind of record, or a network of a newer version
+            continue
+        for organization in other.organizations:
+            namespace = namespace_of(other, organization)
+            is_here = organization.cluster == data.get("cluster") and namespace in list_namespaces(backup)
+            if is_here and organization.name == backup.organization:
+                yield namespace, get_labels(record)[NETWORK]

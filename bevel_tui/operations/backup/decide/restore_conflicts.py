@@ -1,0 +1,98 @@
+"""Decide whether an object in a cluster contradicts the one in a backup. Pure.
+
+A network changes after its backup: nodes join, certificates are renewed and passwords are replaced. Only another private key or another genesis
+means that the cluster holds another organization or another ledger.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import re
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+
+from bevel_tui.network.model import Network
+from bevel_tui.operations.backup.decide.completeness import plan_steps, produced_objects
+from bevel_tui.plan.running.fingerprints import list_password_secrets
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.objects import Object, get_annotations
+
+_CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
+#: prefixes of labels and annotations on objects that a controller writes into every namespace and repairs there: Istio,
+#: trust-manager, Kyverno, Reflector
+_CONTROLLERS = ("istio.io/config", "trust.cert-manager.io/", "generate.kyverno.io/", "reflector.v1.k8s.emberstack.com/")
+
+
+@dataclass(frozen=True, slots=True)
+class OrganizationIdentity:
+    """The objects that identify an organization and its ledger. `private` maps Secrets to their private data keys.
+    `passwords` are the Secrets that identify nothing."""
+
+    genesis: Collection[str] = ()
+    private: Mapping[str, Collection[str]] = field(default_factory=dict)
+    passwords: Collection[str] = ()
+
+
+def identity_of(network: Network, organization: str) -> OrganizationIdentity:
+    """The identifying objects of an organization, by name."""
+    record = platform(network.platform.type)
+    steps = plan_steps(network, organization)
+    private = {item.ref.name: item.private for item in produced_objects(steps) if item.private}
+    return OrganizationIdentity(
+        (f"{record.name}-genesis", *record.genesis_objects(network)), private, list_password_secrets(steps)
+    )
+
+
+def is_of_controller(obj: Object) -> bool:
+    """Whether a controller of the cluster writes the object and would write it again."""
+    meta = obj["metadata"]
+    names = (*(meta.get("labels") or ()), *(meta.get("annotations") or ()))
+    return bool(meta.get("ownerReferences")) or any(name.startswith(_CONTROLLERS) for name in names)
+
+
+def contradicts(saved: Object, present: Object, identity: OrganizationIdentity | None) -> bool:
+    """Whether `present` holds another private key or another genesis than `saved`.
+
+    Without an `identity`, all data must be the same, except for renewed certificates.
+    """
+    meta = saved["metadata"]
+    if meta.get("namespace") == HOME or is_of_controller(present):
+        return False
+    if USER_STATE in get_annotations(present):  # a user's keys can be replaced
+        return False
+    if identity is not None and saved["kind"] == "ConfigMap" and meta["name"] not in identity.genesis:
+        return False
+    if identity is not None and saved["kind"] == "Secret" and meta["name"] in identity.passwords:
+        return False
+    old, new = _read_comparable_values(saved), _read_comparable_values(present)
+    compared = identity.private.get(meta["name"]) if identity is not None and saved["kind"] == "Secret" else None
+    return any(old.get(key) != new.get(key) for key in compared or {*old, *new})
+
+
+def _read_comparable_values(obj: Object) -> dict[str, bytes]:
+    """The data of a Secret or ConfigMap, with the public key in place of each certificate."""
+    values = {key: _decode_value(text) for key, text in (obj.get("binaryData") or {}).items()}
+    for key, text in (obj.get("data") or {}).items():
+        values[key] = _decode_value(text) if obj["kind"] == "Secret" else text.encode()
+    return {key: _CERTIFICATE.sub(_public_key, value) for key, value in values.items() if not key.endswith(BEFORE)}
+
+
+def _decode_value(text: str) -> bytes:
+    try:
+        return base64.b64decode(text)
+    except binascii.Error:
+        return text.encode()
+
+
+def _public_key(certificate: re.Match[bytes]) -> bytes:
+    from cryptography import x509
+    from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+
+    try:
+        key = x509.load_pem_x509_certificate(certificate[0]).public_key()
+    except ValueError:
+        return certificate[0]
+    return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)

@@ -1,0 +1,161 @@
+"""Backups as files in the age format (https://age-encryption.org/v1). `age` can decrypt them without bevel-tui.
+
+The content is a Kubernetes List as JSON, with an additional header.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+from typing import Any
+
+from bevel_tui.operations.backup.key_files import parse_recipients, private_keys
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text import text_files
+
+FORMAT = "bevel-tui/backup/v1"
+#: format of a backup with volumes or secrets of Vault; older versions must refuse it, because they would restore only
+#: a part
+WITH_MORE = "bevel-tui/backup/v2"
+#: maximum size in bytes; an organization's backup has a few hundred kB
+_LARGEST = 256 * 1024 * 1024
+#: what age reports if the file is intact but encrypted to other keys
+_NO_MATCHING_KEY = "no matching keys"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SavedVolume:
+    """A node's volume. `claim` and `storage_class` are its objects in a form that can be created again.
+
+    The content is either an archive or a snapshot. An archive is in the encrypted `file` beside the backup. `size` is
+    its unencrypted size in bytes, `digest` the SHA-256 of the encrypted file. A `snapshot` is kept by the storage
+    provider and has a name, `driver` and `handle`.
+    """
+
+    release: str
+    claim: dict[str, Any]
+    storage_class: dict[str, Any] | None = None
+    file: str = ""
+    size: int = 0
+    digest: str = ""
+    snapshot: dict[str, str] | None = None
+
+    @property
+    def name(self) -> str:
+        """The name of the PersistentVolumeClaim."""
+        return str(self.claim["metadata"]["name"])
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Backup:
+    """The keys, genesis and certificates of an organization, as Kubernetes objects. `taken` is a time in UTC (RFC
+    3339), `context` the kubeconfig context of its cluster."""
+
+    network: str
+    organization: str
+    cluster: str
+    context: str
+    taken: str
+    objects: tuple[dict[str, Any], ...]
+    volumes: tuple[SavedVolume, ...] = ()
+    #: the organization's secrets in HashiCorp Vault, by path
+    vault: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+    def __repr__(self) -> str:
+        return f"<backup of {self.organization}, {len(self.objects)} objects>"  # never their content
+
+
+def file_stem(backup: Backup) -> str:
+    """The common beginning of the names of a backup's files. It contains the time to the second."""
+    return f"{backup.network}.{backup.organization}.{backup.taken.replace(':', '')}"
+
+
+def seal(backup: Backup, recipients: Iterable[str]) -> bytes:
+    """Encrypt a backup to public keys: ``age1...``, or ``ssh-ed25519 ...`` and ``ssh-rsa ...`` as in an
+    authorized_keys file.
+
+    Raises BevelError(usage) without keys, and for invalid ones.
+    """
+    import pyrage
+
+    keys = parse_recipients(recipients)
+    header: dict[str, Any] = {
+        name: getattr(backup, name) for name in ("network", "organization", "cluster", "context", "taken")
+    }
+    header["format"] = FORMAT
+    if backup.volumes or backup.vault:
+        volumes = [asdict(volume) for volume in backup.volumes]
+        header |= {"format": WITH_MORE, "volumes": volumes, "vault": backup.vault}
+    document = {"apiVersion": "v1", "kind": "List", "backup": header, "items": backup.objects}
+    return bytes(pyrage.encrypt(json.dumps(document).encode(), keys))
+
+
+def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
+    """Decrypt a backup with private keys, in the files' format of `age-keygen` or `ssh-keygen`. Raises
+    BevelError(usage)."""
+    import pyrage
+
+    keys = [key for text in identities for key in private_keys(text)]
+    try:
+        document = json.loads(pyrage.decrypt(content, keys))
+        header = document["backup"]
+        if header.pop("format") not in {FORMAT, WITH_MORE}:
+            raise KeyError("format")
+        volumes = tuple(SavedVolume(**volume_fields) for volume_fields in header.pop("volumes", ()))
+        return Backup(objects=tuple(document["items"]), volumes=volumes, **header)
+    except pyrage.DecryptError as error:
+        remedy = "The file is incomplete, damaged or not a backup. Use another copy of it, or an earlier backup."
+        if _NO_MATCHING_KEY in str(error).lower():
+            remedy = "Use the matching private key."
+        raise BevelError(Code.USAGE, f"The backup cannot be decrypted: {error}.", remedy=remedy) from None
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        raise BevelError(
+            Code.USAGE,
+            "The decrypted file is not a bevel-tui backup.",
+            remedy="Use a file created by `bevel-tui backup`.",
+        ) from None
+
+
+def read_file(path: Path) -> bytes:
+    """A file's content. Raises BevelError(usage)."""
+    try:
+        return text_files.read_bytes(path, _LARGEST)
+    except text_files.TooLargeError as error:
+        raise BevelError(Code.USAGE, f"{path} is too large to be a backup or a key: it is {error}.") from None
+    except OSError as error:
+        raise BevelError(Code.USAGE, f"{path} cannot be read: {error.strerror}.", remedy="Name another file.") from None
+
+
+def write_new(path: Path, content: bytes) -> Path:
+    """Write a file that only its owner can read, and return its path. An existing file is never replaced: the new one
+    gets a number in its name then. Raises BevelError(usage)."""
+    partial = path.with_name(f".{path.name}.part")
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        with os.fdopen(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
+            file.write(content)
+            file.flush()
+            os.fsync(file.fileno())
+        for number in itertools.count(1):
+            candidate = path if number == 1 else path.with_name(f"{path.stem}-{number}{path.suffix}")
+            if rename_new(partial, candidate):
+                return candidate
+    except OSError as error:
+        partial.unlink(missing_ok=True)
+        message = f"{path} cannot be written: {error.strerror}."
+        raise BevelError(Code.USAGE, message, remedy="Name another folder.") from None
+    raise AssertionError("a count has no end")
+
+
+def rename_new(path: Path, wanted: Path) -> bool:
+    """Rename a file unless another one has the new name. Raises OSError."""
+    try:
+        os.close(os.open(wanted, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))  # works without hard links, too
+    except FileExistsError:
+        return False
+    path.replace(wanted)
+    return True

@@ -1,0 +1,136 @@
+"""Restore an organization's keys, genesis and certificates into a cluster that does not have them.
+
+Bevel's charts use existing keys and an existing genesis. The next deployment therefore restores the same organization
+in the same ledger.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Collection
+from functools import partial
+from pathlib import Path
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.operation import connect_cluster, evaluate_in
+from bevel_tui.clusters.state.lease import hold_network_leases
+from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.operations.backup import vault_secrets
+from bevel_tui.operations.backup.decide.decide_restore import (
+    FormerNodes,
+    NodesInFormerCluster,
+    decide_restore,
+    find_former_nodes,
+    list_missing_objects,
+    list_namespaces,
+    read_deployed_network,
+)
+from bevel_tui.operations.backup.encrypted_backup_file import Backup
+from bevel_tui.plan.running.running import Running
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.labels import HOME, RESTORED
+from bevel_tui.records.objects import Object
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.shell import kubectl
+
+#: timeout in seconds for the backup's cluster, which may be lost
+_OLD_CLUSTER = 15.0
+#: timeout in seconds for the deletion of the organization's namespace
+_DELETION = 90.0
+
+
+async def restore(
+    backup: Backup, context: str, kubeconfig: str | None = None, vault: str | None = None, allowed: Collection[str] = ()
+) -> int:
+    """Create the missing objects of a backup, and return their number, including secrets in Vault. Existing objects
+    stay as they are: the network may have changed since the backup. `vault` is the address at which this machine
+    reaches Vault, or ``none`` to skip Vault. `allowed` are the names of ``--allow-destructive``.
+
+    Raises BevelError(destructive-change) if the cluster has another private key or genesis, if its records describe
+    another ledger, or if the organization's nodes still run in the backup's cluster. Nothing is changed then.
+    """
+    former_nodes: list[FormerNodes] = []
+
+    async def read_former_nodes(_: NodesInFormerCluster) -> FormerNodes:
+        if not former_nodes:  # a lost cluster is waited for only once
+            former_nodes.append(await _read_former_nodes(backup, context, kubeconfig))
+        return former_nodes[0]
+
+    async with connect_cluster(backup.cluster, context, kubeconfig) as access:
+        await _wait_for_deletion(access, backup)
+        rule = partial(decide_restore, backup, allowed)
+        decide = partial(evaluate_in, access, rule, backup.network, {NodesInFormerCluster: read_former_nodes})
+        if not (await decide()).missing and not backup.vault:
+            return 0
+        async with hold_network_leases({backup.cluster: access.client}, backup.network, lost=lambda why: None):
+            proposal = await decide()
+            written = await _restore_into_vault(backup, vault)
+            with proposal.permit.use(backup.organization, context):
+                created = [await create_missing(access.client, _mark_restored(obj, backup)) for obj in proposal.missing]
+        if not all(
+            created
+        ):  # a controller of the cluster has created objects meanwhile, which may contradict the backup
+            await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
+        return sum(created) + written
+
+
+async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
+    """Wait until a namespace of the backup is gone if it is being deleted. Raises BevelError and ApiError."""
+    for name in list_namespaces(backup):
+        ref = ObjectRef("v1", "Namespace", name)
+        if not is_being_deleted(await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))):
+            continue
+        try:
+            async with asyncio.timeout(_DELETION):
+                await until_gone(access.client, ref)
+        except TimeoutError:
+            message = f"Namespace {name} is still being deleted after {_DELETION:.0f} s. Nothing was changed."
+            remedy = f"Find out what is blocking the deletion: {kubectl(access.context)} get namespace {name} -o yaml"
+            raise BevelError(Code.STEP_FAILED, message, remedy=remedy) from None
+
+
+async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | None) -> FormerNodes:
+    former_kubeconfig = find_saved_kubeconfig(backup) or kubeconfig
+    if (context, kubeconfig) != (backup.context, former_kubeconfig):
+        with contextlib.suppress(BevelError, TimeoutError):
+            async with (
+                asyncio.timeout(_OLD_CLUSTER),
+                connect_cluster(backup.cluster, backup.context, former_kubeconfig) as former,
+            ):
+                return await evaluate_in(former, partial(find_former_nodes, backup))
+    return FormerNodes()
+
+
+async def _restore_into_vault(backup: Backup, address: str | None) -> int:
+    if not backup.vault:
+        return 0
+    network = read_deployed_network(backup)
+    org = next(organization for organization in network.organizations if organization.name == backup.organization)
+    return await vault_secrets.write(network, org, backup.vault, address)
+
+
+def find_saved_kubeconfig(backup: Backup) -> str | None:
+    """The kubeconfig of the backup's cluster, if the preset gave it one of its own and this machine has that file.
+
+    The context alone does not name such a cluster: every kubeconfig of k3s calls its context ``default``.
+    """
+    with contextlib.suppress(BevelError, OSError):
+        for cluster in read_deployed_network(backup).clusters:
+            if (
+                cluster.name == backup.cluster
+                and cluster.kubeconfig
+                and Path(cluster.kubeconfig).expanduser().is_file()
+            ):
+                return cluster.kubeconfig
+    return None
+
+
+def _mark_restored(obj: Object, backup: Backup) -> Object:
+    """An object as it is created. Records of the network are marked, because other clusters may have newer ones."""
+    meta = obj["metadata"]
+    if meta.get("namespace") != HOME:
+        return obj
+    return {**obj, "metadata": {**meta, "annotations": {**(meta.get("annotations") or {}), RESTORED: backup.taken}}}

@@ -1,0 +1,46 @@
+"""Read the keys of this operator's organizations. Nothing is changed, so no Lease is needed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+
+from bevel_tui.clusters.connect_clusters import close_connections, connect_some
+from bevel_tui.clusters.operation import Operation
+from bevel_tui.network.model import Network
+from bevel_tui.operations.backup import vault_secrets
+from bevel_tui.operations.backup.decide.select_objects import select_backup
+from bevel_tui.operations.backup.encrypted_backup_file import Backup
+from bevel_tui.records.errors import BevelError
+
+
+async def take_backups(
+    network: Network,
+    kubeconfig: str | None = None,
+    vault: str | None = None,
+    on_failure: Callable[[str, BevelError], None] | None = None,
+) -> tuple[Backup, ...]:
+    """See `api.take_backup`."""
+    own_organizations = [organization for organization in network.organizations if organization.managed]
+    clusters, unreachable = await connect_some(network, {each.cluster for each in own_organizations}, kubeconfig)
+    saved: list[Backup] = []
+    failures: dict[str, BevelError] = {}
+    try:
+        operation = Operation(network, clusters)
+        proposal = await operation.propose()
+        for organization in own_organizations:
+            try:
+                if organization.cluster in unreachable:
+                    raise unreachable[organization.cluster]
+                backup = await operation.apply_rule(proposal, partial(select_backup, organization))
+                saved.append(replace(backup, vault=await vault_secrets.read(proposal.network, organization, vault)))
+            except BevelError as error:
+                failures[organization.name] = error
+    finally:
+        await close_connections(clusters.values())
+    for name, failure in failures.items():
+        if on_failure is None or not saved:
+            raise failure
+        on_failure(name, failure)
+    return tuple(saved)

@@ -1,0 +1,179 @@
+"""Server-side dry runs of the planned workloads, pods and claims.
+
+The API server decides, so Pod Security, LimitRanges, Kyverno, Gatekeeper and every other policy need no model here.
+Only a refusal that the real object would get too is certain. A namespace that does not exist yet cannot be tried, so
+the namespace `default` stands in for it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.messages.admission_refusals import (
+    AdmissionRefusal,
+    advise_limit_range,
+    explain_refusal,
+    find_least_level,
+    find_refusal,
+)
+from bevel_tui.operations.deploy.admission.obstacle import Obstacle, make_problem
+from bevel_tui.operations.deploy.admission.planned_workloads import (
+    WORKLOADS,
+    PlannedRelease,
+    as_applied,
+    build_claims,
+    build_pod,
+    is_created_now,
+)
+from bevel_tui.plan.running.running import Question
+from bevel_tui.records.objects import MutableObject, Object, get_name, get_spec
+from bevel_tui.records.text.shell import kubectl
+
+TRIAL_NAMESPACE = "default"
+#: maximum number of parallel requests for a namespace
+_AT_ONCE = 8
+#: maximum number of objects that an obstacle names
+_NAMED = 3
+
+
+@dataclass(frozen=True, slots=True)
+class _Denial:
+    step: str
+    subject: str
+    message: str
+    refusal: AdmissionRefusal | None
+    is_certain: bool
+    #: the ServiceAccount of the refused pod
+    account: str
+
+
+@dataclass(frozen=True, slots=True)
+class DryRunsOf(Question["DryRun"]):
+    """The dry runs, in `namespace`, of the releases that are planned for the namespaces in `planned`."""
+
+    cluster: str
+    namespace: str
+    planned: tuple[str, ...]
+
+
+async def try_releases(access: ConnectedCluster, question: DryRunsOf, releases: Iterable[PlannedRelease]) -> DryRun:
+    """Answer `DryRunsOf`. Raises ApiError if the cluster does not respond."""
+    trials = _Trials(access, question.namespace)
+    await trials.try_releases(
+        each for each in releases if each.step.cluster == access.name and each.step.namespace in question.planned
+    )
+    return DryRun(access.name, access.context, question.namespace, trials.admitted, tuple(trials.denials))
+
+
+@dataclass(slots=True)
+class _Trials:
+    """Sends the requests for one namespace."""
+
+    access: ConnectedCluster
+    namespace: str
+    admitted: dict[tuple[str, str], Object] = field(default_factory=dict)
+    denials: list[_Denial] = field(default_factory=list)
+    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
+
+    async def try_releases(self, releases: Iterable[PlannedRelease]) -> None:
+        """Try one release of each model. Raises ApiError if the cluster does not respond."""
+        first: dict[tuple[str, bool], PlannedRelease] = {}
+        for release in releases:
+            first.setdefault((release.model, release.is_new), release)
+        await gather_all(
+            self._try_workload(release, as_applied(obj, self.namespace))
+            for release in first.values()
+            for obj in release.objects
+            if is_created_now(obj, is_new=release.is_new)
+        )
+
+    async def _try_workload(self, release: PlannedRelease, obj: MutableObject) -> None:
+        subject = f"{obj['kind']} {get_name(obj)}"
+        if release.model != release.step.id:
+            subject = f"a {obj['kind']} of release {release.step.release}"
+        await self._try_object(release, subject, obj)
+        if obj["kind"] not in WORKLOADS:
+            return
+        if (pod := await self._try_object(release, subject, build_pod(obj))) is not None:
+            self.admitted[release.model, get_name(obj)] = pod
+        for claim in build_claims(obj) if release.is_new else ():
+            await self._try_object(release, subject, claim)
+
+    async def _try_object(
+        self, release: PlannedRelease, subject: str, obj: MutableObject, *, missing_account: str = ""
+    ) -> Object | None:
+        try:
+            async with self._limit:
+                return await self.access.client.try_create(obj)
+        except ApiError as error:
+            if error.status in (0, 401):
+                raise
+            message, status = " ".join(error.message.split()), error.status
+        account = missing_account or str(get_spec(obj).get("serviceAccountName") or "default")
+        if "error looking up service account" in message and not missing_account:
+            # the first release of the namespace creates it
+            spec = {key: value for key, value in obj["spec"].items() if not key.startswith("serviceAccount")}
+            return await self._try_object(release, subject, {**obj, "spec": spec}, missing_account=account)
+        refusal = find_refusal(message)
+        if refusal is None and status != 422 and advise_limit_range(message, None) is None:
+            return None  # it exists already, or the user may not create it
+        if "exceeded quota" not in message:  # `quotas` adds up all pods, and subtracts those that they replace
+            depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
+            is_passing = "failed calling webhook" in message or (refusal is None and status == 422)
+            is_certain = not is_passing and not (missing_account and depends_on_account)
+            self.denials.append(_Denial(release.step.id, subject, message, refusal, is_certain, account))
+        return None
+
+
+@dataclass(frozen=True, slots=True)
+class DryRun:
+    """The answers for one namespace. `admitted` has the pods with the server's defaults, by model and workload name."""
+
+    cluster: str
+    context: str
+    namespace: str
+    admitted: Mapping[tuple[str, str], Object]
+    denials: tuple[_Denial, ...]
+
+    def list_obstacles(self, planned: Sequence[str] = ()) -> Iterator[Obstacle]:
+        """Yield one obstacle for each policy that has refused something. `planned` are namespaces that this one stands in for."""
+        groups: dict[tuple[str, str], list[_Denial]] = {}
+        for denial in sorted(self.denials, key=lambda denial: (denial.step, denial.subject)):
+            match = denial.refusal.words.search(denial.message) if denial.refusal else None
+            parts = match.groupdict() if match else {}
+            code = denial.refusal.code if denial.refusal else "QUOTA" if "quota" in denial.message else "WL-CREATE"
+            groups.setdefault((code, parts.get("policy") or parts.get("webhook") or ""), []).append(denial)
+        for (code, _), denials in groups.items():
+            if not planned:
+                yield self._describe(code, denials, self.namespace)
+            elif code not in ("QUOTA", "LIMIT"):  # these belong to the trial namespace
+                obstacle = self._describe(code, denials, planned[0])
+                cause = f"{obstacle.problem.cause} (tried in namespace {self.namespace}, because {planned[0]} does not exist yet)"
+                yield replace(obstacle, problem=replace(obstacle.problem, cause=cause, severity="warning"))
+
+    def _describe(self, code: str, denials: Sequence[_Denial], namespace: str) -> Obstacle:
+        # the level must admit all pods of the namespace
+        worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
+        why, remedy = f"the API server rejects them: {worst.message}", "Correct `pods` in the preset."
+        if worst.refusal is not None:
+            explanation = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
+            why, remedy, arguments = explanation.cause, explanation.remedy, explanation.command
+            if code == "POD-SCC":
+                remedy += f" To allow it, run: {kubectl(self.context)} -n {namespace} {arguments}"
+            elif code == "POD-SECURITY":
+                remedy += f" To set the label, run: {kubectl(self.context)} {arguments}"
+            elif "failed calling webhook" in worst.message:
+                remedy = "Check that the webhook's pods are running."
+        elif (limit_range := advise_limit_range(worst.message, namespace)) is not None:
+            why = "a ResourceQuota requires resources that they do not state"
+            command = limit_range.command.replace("--context CONTEXT", kubectl(self.context).removeprefix("kubectl "))
+            remedy = f"{limit_range.text} To create the LimitRange, run: {command}"
+        subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
+        more = f" and {len(subjects) - _NAMED} more" if len(subjects) > _NAMED else ""
+        cause = f"{', '.join(subjects[:_NAMED])}{more} cannot get pods in namespace {namespace}: {why}"
+        return Obstacle(self.cluster, worst.step, make_problem(code, cause, remedy, is_certain=worst.is_certain))

@@ -1,0 +1,313 @@
+"""Whether a gateway of another owner can carry the network's routes. Pure.
+
+The rule reads the gateway whole: its listeners, their selectors and status, its addresses, and the routes that others have
+attached. Every command that it prints only adds something.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import json
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cached_property
+
+from bevel_tui.gateways.common import exposed_endpoints
+from bevel_tui.network.model import Cluster, Network
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, is_ip, is_private, is_publishable
+from bevel_tui.records.gateways import listeners
+from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
+from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
+from bevel_tui.records.gateways.routes import HAPROXY_PREFIX, Route, read_routes
+from bevel_tui.records.objects import (
+    NAMESPACE_LABEL,
+    Object,
+    get_labels,
+    get_name,
+    get_namespace,
+    get_spec,
+    get_status,
+)
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import kubectl, quoted
+
+_CODE, _CONFLICT = "GW-REFUSED", "GW-CONFLICT"
+_OTHER_PORTS = "Choose free ports in gateway.p2p_ports, or name another gateway in clusters[].existing_gateway."
+_OTHER_HOSTS = "Choose another domain in clusters[].domain, or name another gateway in clusters[].existing_gateway."
+#: [envoyproxy/gateway: issue 9516; Cilium 1.19.6 marks both listeners as conflicted]
+_MIXED_PORT = (
+    "Prefer a Gateway of its own for this network. Port {port} also has HTTPS listeners. Beside a TLS listener, Cilium can stop "
+    "serving them, and Envoy Gateway rejects all changes to the port while the TLS listener has no route.\n"
+)
+
+
+def judge_gateway(
+    running: Running, network: Network, cluster: Cluster, nodes: Sequence[ReleaseStep], namespaces: frozenset[str]
+) -> list[Problem]:
+    """Return why a cluster's existing gateway cannot serve these releases. `namespaces` are all those of the network.
+
+    Empty if the user may not read the gateway. Raises NoAnswer.
+    """
+    existing = cluster.existing_gateway
+    needs = [RouteNeed.of(endpoint) for node in nodes for endpoint in exposed_endpoints(node.endpoints)]
+    if existing is None or not needs:
+        return []
+    with suppress(Forbidden):
+        if existing.name is None:
+            return list(_judge_controller(running, network, cluster, needs, namespaces))
+        if missing := [
+            kind for kind in sorted(set(map(choose_kind, needs))) if not _has_kind(running, cluster, kind, needs)
+        ]:
+            remedy = (
+                "Ask the cluster's administrator for these definitions of the Gateway API; older versions have TLSRoute and "
+                "TCPRoute only in the experimental channel. Or set gateway.type to haproxy."
+            )
+            return [Problem(f"the cluster does not serve {' and '.join(missing)}", remedy, code=_CODE)]
+        gateway = running.get(cluster.name, ObjectRef(GATEWAY_API, "Gateway", existing.name, existing.namespace))
+        if gateway is not None:
+            return _SharedGateway(running, cluster, gateway, needs, namespaces).list_problems()
+        remedy = f"Name one of these in clusters[].existing_gateway: {kubectl(running.clusters[cluster.name].context)} get gateways -A"
+        return [Problem(f"Gateway {existing.namespace}/{existing.name} does not exist", remedy, code=_CODE)]
+    return []
+
+
+def _has_kind(running: Running, cluster: Cluster, kind: str, needs: Sequence[RouteNeed]) -> bool:
+    try:
+        running.list(cluster.name, GATEWAY_API, kind, needs[0].namespace)
+    except UnknownKind:
+        return False
+    return True
+
+
+def _list_routes(running: Running, cluster: str, gateway_type: str) -> list[Route] | None:
+    """The routes of all namespaces. None if the user may not list them."""
+
+    def read(kind: str) -> list[Route]:
+        try:
+            return list(read_routes(kind, running.list(cluster, kinds[kind], kind)))
+        except UnknownKind:
+            return []
+
+    kinds = GATEWAYS[gateway_type].route_kinds
+    try:
+        return [route for routes in apply_to_each(read, kinds) for route in routes]
+    except Forbidden:
+        return None
+
+
+def _judge_controller(
+    running: Running, network: Network, cluster: Cluster, needs: Sequence[RouteNeed], namespaces: frozenset[str]
+) -> Iterator[Problem]:
+    """HAProxy Ingress and Emissary have no listeners, so a route takes a port or a host name by itself."""
+    name = (cluster.existing_gateway and cluster.existing_gateway.ingress_class) or "haproxy"
+    if network.gateway.type == "haproxy" and any(need.protocol == "tcp" for need in needs):
+        ingress_class = running.get(cluster.name, ObjectRef("networking.k8s.io/v1", "IngressClass", name))
+        controller = str(get_spec(ingress_class or {}).get("controller") or HAPROXY_PREFIX)
+        # another controller would take the Ingress of a TCP port for the default backend of all its hosts
+        if not controller.startswith(HAPROXY_PREFIX):
+            cause = f"IngressClass {name} belongs to {controller}, which does not forward the nodes' TCP ports"
+            remedy = "Name a gateway of HAProxy Ingress in clusters[].existing_gateway, or choose another gateway.type."
+            yield Problem(cause, remedy, code=_CODE)
+    routes = [
+        route
+        for route in _list_routes(running, cluster.name, network.gateway.type) or ()
+        if route.gateway in (None, name)
+    ]
+    for need in needs:
+        rivals = [route for route in routes if route.port in (None, need.port) and _competes(route, need)]
+        yield from _report_rival(rivals, need, namespaces)
+
+
+def _competes(route: Route, need: RouteNeed) -> bool:
+    return route.is_tcp or (need.protocol != "tcp" and route.host == need.host)
+
+
+def _report_rival(rivals: Sequence[Route], need: RouteNeed, namespaces: frozenset[str]) -> Iterator[Problem]:
+    """Controllers serve only the oldest of several routes for one port or host."""
+    oldest = min(rivals, key=lambda route: str(route.object["metadata"].get("creationTimestamp")), default=None)
+    if oldest is not None and get_namespace(oldest.object) not in namespaces:
+        place = f"port {need.port}" if oldest.is_tcp else need.host
+        cause = f"{oldest.words} already has {place} on the gateway, so {need.service} would get no connections"
+        yield Problem(cause, _OTHER_PORTS if oldest.is_tcp else _OTHER_HOSTS, code=_CONFLICT)
+
+
+@dataclass(frozen=True)
+class _SharedGateway:
+    running: Running
+    cluster: Cluster
+    gateway: Object
+    needs: Sequence[RouteNeed]
+    namespaces: frozenset[str]
+
+    def list_problems(self) -> list[Problem]:
+        rules = (self._judge_status, self._judge_addresses, self._judge_listeners, self._judge_rivals)
+        return [problem for problems in apply_to_each(lambda rule: list(rule()), rules) for problem in problems]
+
+    @property
+    def _title(self) -> str:
+        return f"Gateway {get_namespace(self.gateway)}/{get_name(self.gateway)}"
+
+    @property
+    def _context(self) -> str:
+        return self.running.clusters[self.cluster.name].context
+
+    @cached_property
+    def _routes(self) -> list[Route] | None:
+        routes = _list_routes(self.running, self.cluster.name, "gateway-api")
+        full_name = f"{get_namespace(self.gateway)}/{get_name(self.gateway)}"
+        return None if routes is None else [route for route in routes if route.gateway == full_name]
+
+    def _read_labels(self, namespace: str) -> listeners.NamespaceLabels:
+        return {namespace: get_labels(self.running.namespace(self.cluster.name, namespace).manifest or {})}
+
+    def _judge_status(self) -> Iterator[Problem]:
+        for condition in get_status(self.gateway).get("conditions") or ():
+            if (condition["type"], condition["status"]) == ("Accepted", "False") and condition.get(
+                "reason"
+            ) != "ListenersNotValid":
+                cause = f"the controller does not accept {self._title} ({condition.get('reason')}: {condition.get('message')})"
+                yield Problem(cause, "Ask the Gateway's owner to correct it.", code=_CODE)
+        if refused := listeners.list_refused_listeners(self.gateway, self.needs):
+            remedy = "Ask the Gateway's owner to correct these listeners. Traefik needs an entry point for each port."
+            yield Problem(
+                f"the controller of {self._title} refuses listeners: {', '.join(refused)}", remedy, code=_CODE
+            )
+
+    def _judge_addresses(self) -> Iterator[Problem]:
+        addresses = [str(entry["value"]) for entry in get_status(self.gateway).get("addresses") or ()]
+        is_stated = self.cluster.existing_gateway is not None and self.cluster.existing_gateway.address is not None
+        if (
+            addresses
+            and not is_stated
+            and all(not is_publishable(each) or self._is_cluster_ip(each) for each in addresses)
+        ):
+            cause = f"{self._title} has only {', '.join(addresses)}, which cannot be reached from outside its cluster"
+            yield Problem(cause, UNPUBLISHABLE_REMEDY, code=_CODE)
+
+    def _is_cluster_ip(self, address: str) -> bool:
+        """A controller reports the cluster IP of a Service without a load balancer."""
+        if not is_ip(address) or not is_private(address) or ipaddress.ip_address(address).is_loopback:
+            return False
+        services = self.running.list_if_allowed(self.cluster.name, "v1", "Service")
+        return any(address in (spec.get("clusterIPs") or [spec.get("clusterIP")]) for spec in map(get_spec, services))
+
+    def _judge_rivals(self) -> Iterator[Problem]:
+        for need in self.needs:
+            listener = listeners.find_carrier(self.gateway, need)
+            if listener is None:
+                continue
+            if self._routes is None:
+                yield from self._judge_count(listener, need)
+                continue
+            rivals = [route for route in self._routes if _competes(route, need) and self._is_attached(route, listener)]
+            yield from _report_rival(rivals, need, self.namespaces)
+
+    def _is_attached(self, route: Route, listener: Object) -> bool:
+        if listener not in listeners.list_parents(self.gateway, route):
+            return False
+        namespace = str(get_namespace(route.object))
+        with suppress(Forbidden):
+            return listeners.is_admitted(self.gateway, listener, route.kind, namespace, self._read_labels(namespace))
+        return True
+
+    def _judge_count(self, listener: Object, need: RouteNeed) -> Iterator[Problem]:
+        """Without the right to list others' routes, the listener's status still tells that it has some."""
+        if need.protocol != "tcp" or not listeners.find_listener_status(self.gateway, listener["name"]).get(
+            "attachedRoutes"
+        ):
+            return
+        if self.running.get(self.cluster.name, ObjectRef(GATEWAY_API, "TCPRoute", need.name, need.namespace)) is None:
+            cause = f"listener {listener['name']} of {self._title} already has a route for port {need.port}"
+            yield Problem(cause, _OTHER_PORTS, code=_CONFLICT)
+
+    def _judge_listeners(self) -> Iterator[Problem]:
+        """Yield the smallest remedy for each need: a label, a namespace in the listener's list, or a new listener."""
+        gateway = self.gateway
+        own = apply_to_each(self._read_labels, sorted({need.namespace for need in self.needs}))
+        labels = {name: values for each in own for name, values in each.items()}
+        remedies: dict[str, Problem] = {}
+        open_needs = []
+        for need in self.needs:
+            if listeners.is_served(gateway, need, labels):
+                open_needs.append(need)
+            elif remedy := self._advise_label(need, labels) or self._advise_namespace(need):
+                name = (listeners.find_carrier(gateway, need) or {})["name"]
+                cause = f"listener {name} of {self._title} does not admit namespace {need.namespace}"
+                remedies.setdefault(remedy, Problem(cause, remedy, code=_CODE))
+            else:
+                open_needs.append(need)
+        yield from remedies.values()
+        others = [route for route in self._routes or () if get_namespace(route.object) not in self.namespaces]
+        missing = listeners.list_missing_listeners(gateway, open_needs, self.cluster.domain, labels, others)
+        if missing:
+            listed = ", ".join(f"{each['protocol']} {each.get('hostname', '*')}:{each['port']}" for each in missing)
+            cause = f"{self._title} lacks listeners that admit this network's routes: {listed}"
+            yield Problem(cause, self._advise_listeners(missing), code=_CODE)
+        completed = {**gateway, "spec": {"listeners": [*(get_spec(gateway).get("listeners") or ()), *missing]}}
+        blocked = {need.port: need for need in open_needs if not listeners.is_served(completed, need, labels)}
+        yield from map(self._describe_blocked, blocked.values())
+
+    def _describe_blocked(self, need: RouteNeed) -> Problem:
+        other_way = _OTHER_PORTS if need.protocol == "tcp" else _OTHER_HOSTS
+        if listener := listeners.find_carrier(self.gateway, need):
+            cause = f"listener {listener['name']} of {self._title} does not admit a {choose_kind(need)} from namespace {need.namespace}"
+            return Problem(
+                cause, f"Ask the Gateway's owner to admit it in the listener's allowedRoutes. {other_way}", code=_CODE
+            )
+        names = ", ".join(
+            f"{each['name']} ({each['protocol']})" for each in listeners.list_listeners(self.gateway, need.port)
+        )
+        return Problem(f"{self._title} uses port {need.port} for other traffic: {names}", other_way, code=_CODE)
+
+    def _advise_label(self, need: RouteNeed, labels: listeners.NamespaceLabels) -> str:
+        added = listeners.find_admitting_labels(self.gateway, need, labels)
+        if not added:
+            return ""
+        start = kubectl(self._context)
+        command = f"{start} label namespace {need.namespace} {' '.join(quoted(f'{k}={v}') for k, v in added.items())}"
+        if self.running.namespace(self.cluster.name, need.namespace).manifest is None:
+            command = f"{start} create namespace {need.namespace} && {command}"
+        return f"If the Gateway's owner agrees, give the namespace the labels that the listener selects:\n{command}\n"
+
+    def _advise_namespace(self, need: RouteNeed) -> str:
+        """For a listener that lists its namespaces by name, as those that bevel-tui proposes do."""
+        listener = listeners.find_carrier(self.gateway, need) or {}
+        allowed = listener.get("allowedRoutes") or {}
+        selector = (allowed.get("namespaces") or {}).get("selector") or {}
+        rules = [(rule["key"], rule["operator"]) for rule in selector.get("matchExpressions") or ()]
+        if (
+            rules != [(NAMESPACE_LABEL, "In")]
+            or selector.get("matchLabels")
+            or allowed.get("kinds")
+            or need.protocol == "tcp"
+        ):
+            return ""
+        path = f"/spec/listeners/{get_spec(self.gateway)['listeners'].index(listener)}"
+        patch = [
+            {"op": "test", "path": f"{path}/name", "value": listener["name"]},
+            {
+                "op": "add",
+                "path": f"{path}/allowedRoutes/namespaces/selector/matchExpressions/0/values/-",
+                "value": need.namespace,
+            },
+        ]
+        return f"The Gateway's owner adds the namespace to the listener:\n{self._write_patch(patch)}\n"
+
+    def _advise_listeners(self, missing: Sequence[Object]) -> str:
+        mixed_ports = {
+            listener["port"]
+            for listener in missing
+            for neighbour in listeners.list_listeners(self.gateway, listener["port"])
+            if neighbour["protocol"] != listener["protocol"]
+        }
+        patch = [{"op": "add", "path": "/spec/listeners/-", "value": listener} for listener in missing]
+        cautions = "".join(_MIXED_PORT.format(port=port) for port in sorted(mixed_ports))
+        return f"{cautions}The Gateway's owner adds the listeners:\n{self._write_patch(patch)}\n"
+
+    def _write_patch(self, patch: Sequence[Object]) -> str:
+        start = kubectl(self._context, get_namespace(self.gateway))
+        text = quoted(json.dumps(patch, separators=(",", ":")))
+        return f"{start} patch gateways.gateway.networking.k8s.io {get_name(self.gateway)} --type json --patch {text}"

@@ -1,0 +1,158 @@
+"""The review of a run's changing releases by their clusters. A run that changes nothing sends no request for it.
+
+`judge_admission` is a pure rule about `Running`. Dry runs are questions like any other read, and `find_obstacles` answers them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import partial
+
+from bevel_tui.clusters.observe import Readers, evaluate
+from bevel_tui.gateways.common import exposed_endpoints
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.admission.first_run import judge_new_releases
+from bevel_tui.operations.deploy.admission.gateway import judge_gateway
+from bevel_tui.operations.deploy.admission.obstacle import Obstacle
+from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
+from bevel_tui.operations.deploy.admission.quotas import judge_quotas
+from bevel_tui.operations.deploy.admission.volumes import PatchTrial, judge_volumes, try_patch
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.masked_json import MASK
+from bevel_tui.plan.route_chart import list_needs
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import ReleaseStep, Step
+
+
+@dataclass(frozen=True, slots=True)
+class Submission:
+    """What a run asks of its clusters.
+
+    `releases` are the changing ones with pods. `unsettled` are the ids of all releases that change or are not ready.
+    """
+
+    network: Network
+    steps: Sequence[Step]
+    former_steps: Sequence[Step]
+    releases: Sequence[PlannedRelease]
+    unsettled: frozenset[str]
+
+
+async def refuse_obstacles(ctx: RunContext, rendered: Mapping[str, str | None]) -> None:
+    """Raise BevelError(NOT_ADMITTED) with all certain obstacles, and warn of the others. `rendered` as in `find_obstacles`."""
+    obstacles = await find_obstacles(ctx, rendered)
+    for obstacle in obstacles:
+        if not obstacle.is_certain:
+            ctx.emit(Notice(level="warning", cluster=obstacle.cluster, text=str(obstacle)))
+    if certain := [obstacle for obstacle in obstacles if obstacle.is_certain]:
+        raise BevelError(
+            Code.NOT_ADMITTED,
+            "The clusters would refuse a part of this deployment. Nothing was changed.",
+            details=tuple(
+                f"cluster {obstacle.cluster}: {obstacle.problem.cause} [{obstacle.code}]" for obstacle in certain
+            ),
+            remedy=" ".join(dict.fromkeys(obstacle.problem.remedy for obstacle in certain)),
+        )
+
+
+async def find_obstacles(ctx: RunContext, rendered: Mapping[str, str | None] | None = None) -> list[Obstacle]:
+    """Return what the clusters would refuse. `rendered` are manifests that Helm has rendered already. Raises BevelError."""
+    releases = await list_planned_releases(ctx, rendered or {})
+    unsettled = frozenset(name for name, decision in ctx.decisions.items() if decision.changes or not decision.ready)
+    if not unsettled:
+        return []
+    from bevel_tui.operations.deploy.admission.dry_run import (  # it loads the knowledge of the diagnosis
+        DryRunsOf,
+        try_releases,
+    )
+
+    readers: Readers = {
+        PatchTrial: lambda trial: try_patch(ctx.clusters[trial.cluster], trial),
+        DryRunsOf: lambda question: try_releases(ctx.clusters[question.cluster], question, releases),
+    }
+    submission = Submission(ctx.network, ctx.plan.steps, ctx.former_steps, releases, unsettled)
+    obstacles = await evaluate(partial(judge_admission, submission), ctx.proposal.running, ctx.clusters, readers)
+    return [_mask_secrets(obstacle, ctx.tools.secrets.values()) for obstacle in obstacles]
+
+
+def judge_admission(submission: Submission, running: Running) -> list[Obstacle]:
+    """Return what the clusters would refuse. Raises Forbidden and NoAnswer."""
+    rules = [
+        partial(rule, submission, running, cluster.name)
+        for rule in (_judge_volumes, _judge_namespaces, _judge_nodes, _judge_gateway)
+        for cluster in submission.network.clusters
+        if cluster.name in running.clusters
+    ]
+    return [obstacle for obstacles in apply_to_each(lambda rule: rule(), rules) for obstacle in obstacles]
+
+
+def _list_releases(submission: Submission, cluster: str) -> list[PlannedRelease]:
+    return [release for release in submission.releases if release.step.cluster == cluster]
+
+
+def _judge_volumes(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
+    steps = [release.step for release in _list_releases(submission, cluster)]
+    obstacles = judge_volumes(running, cluster, steps, submission.former_steps)
+    # without the trials, volumes that no class provisions may exist for the claims
+    return [obstacle for obstacle in obstacles if submission.network.probe.admission or obstacle.code != "PVC-NOSC"]
+
+
+def _judge_nodes(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
+    if not submission.network.probe.admission:
+        return []
+    return judge_new_releases(running, submission.network, _list_releases(submission, cluster))
+
+
+def _judge_namespaces(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
+    from bevel_tui.operations.deploy.admission.dry_run import TRIAL_NAMESPACE, DryRunsOf
+
+    releases = _list_releases(submission, cluster) if submission.network.probe.admission else []
+    names = list(dict.fromkeys(str(release.step.namespace) for release in releases))
+    manifests = apply_to_each(lambda name: running.namespace(cluster, name).manifest, names)
+    missing = tuple(name for name, manifest in zip(names, manifests, strict=True) if manifest is None)
+    questions = [DryRunsOf(cluster, name, (name,)) for name in names if name not in missing]
+    questions += [DryRunsOf(cluster, TRIAL_NAMESPACE, missing)] if missing else []
+
+    def judge(question: DryRunsOf) -> list[Obstacle]:
+        dry_run = running.answer(question)
+        if question.planned == missing:
+            return list(dry_run.list_obstacles(missing))
+        obstacles = list(dry_run.list_obstacles())
+        with suppress(Forbidden):
+            own_releases = [release for release in releases if release.step.namespace == question.namespace]
+            obstacles += judge_quotas(running, own_releases, dry_run.admitted)
+        return obstacles
+
+    return [obstacle for obstacles in apply_to_each(judge, questions) for obstacle in obstacles]
+
+
+def _judge_gateway(submission: Submission, running: Running, cluster: str) -> list[Obstacle]:
+    """The gateway is judged if a release with routes changes, or if the gateway refuses its routes."""
+    releases = [
+        step for step in submission.steps if isinstance(step, ReleaseStep) and step.cluster == cluster and step.managed
+    ]
+    nodes = [step for step in releases if exposed_endpoints(step.endpoints)]
+    with_routes = [step for step in releases if list_needs(step)] or nodes
+    unsettled = [step.id for step in with_routes if step.id in submission.unsettled]
+    if not unsettled:
+        return []
+    network = submission.network
+    namespaces = frozenset(
+        str(step.namespace)
+        for step in (*submission.steps, *submission.former_steps)
+        if step.cluster == cluster and step.organization
+    )
+    problems = judge_gateway(running, network, network.cluster(cluster), nodes, namespaces)
+    return [Obstacle(cluster, unsettled[0], problem) for problem in dict.fromkeys(problems)]
+
+
+def _mask_secrets(obstacle: Obstacle, secrets: Sequence[str]) -> Obstacle:
+    """Policies quote the fields that they refuse."""
+    cause = obstacle.problem.cause
+    for secret in filter(None, secrets):
+        cause = cause.replace(secret, MASK)
+    return replace(obstacle, problem=replace(obstacle.problem, cause=cause))

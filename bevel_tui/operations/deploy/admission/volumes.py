@@ -1,0 +1,151 @@
+"""Claims that a cluster cannot give: without a StorageClass, smaller than their volumes, or larger without expansion."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+from bevel_tui.clusters.cluster_values import DEFAULT_CLASS
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.volume_expansion import (
+    ALLOW_EXPANSION,
+    PlannedClaim,
+    is_fixed_chart_class,
+    list_claim_refs,
+    list_planned_claims,
+)
+from bevel_tui.operations.deploy.admission.obstacle import Obstacle, make_problem
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.running.capacity import is_eks_auto_mode
+from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size, list_claims
+from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.text.quantities import quantity
+from bevel_tui.records.text.shell import kubectl, quoted
+
+_FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
+#: EKS Auto Mode attaches only the volumes of its own driver, although the cluster has the class gp2
+_NOT_IN_AUTO_MODE, _AUTO_MODE_DRIVER = ("kubernetes.io/aws-ebs", "ebs.csi.aws.com"), "ebs.csi.eks.amazonaws.com"
+
+
+@dataclass(frozen=True, slots=True)
+class PatchTrial(Question[str]):
+    """The API server's refusal of a merge patch (JSON) in a dry run. Empty if it accepts the patch."""
+
+    cluster: str
+    ref: ObjectRef
+    patch: str
+
+
+async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
+    """Answer a `PatchTrial`. Raises ApiError."""
+    try:
+        await access.client.try_patch(trial.ref, json.loads(trial.patch))
+    except ApiError as error:
+        if error.status not in (400, 403, 422):
+            raise
+        return error.message
+    return ""
+
+
+def judge_volumes(
+    running: Running, cluster: str, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
+) -> list[Obstacle]:
+    """Return the obstacles for the claims of the changing releases in one cluster. Pure.
+
+    `former_steps` are those of the last deployment. They stand for StatefulSets that were removed without their claims.
+    """
+    former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
+    refs = [ref for step in steps for ref in list_claim_refs(step)]
+    objects = dict(zip(refs, apply_to_each(lambda ref: running.get(cluster, ref), refs), strict=True))
+    claims = [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
+
+    def judge_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
+        step, planned = claim
+        installed = planned.installed or _find_former_template(former.get(step.id), planned)
+        problem = _check_template(step, planned, installed) or _check_expansion(running, cluster, planned)
+        return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
+
+    obstacles = list(filter(None, apply_to_each(judge_claim, claims)))
+    missing = [(step, planned) for step, planned in claims if planned.claim is None and CLUSTER_CLASS in step.patches]
+    if missing and (problem := _check_class(running, cluster, missing[0][1].template)):
+        obstacles.append(Obstacle(cluster, missing[0][0].id, make_problem("PVC-NOSC", *problem)))
+    return obstacles
+
+
+def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> Object | None:
+    if former is None or planned.claim is None:
+        return None
+    stateful_sets = (each for each in manifests(former) if get_name(each) == planned.stateful_set.name)
+    templates = (template for each in stateful_sets for template in list_claims(each))
+    return next((template for template in templates if get_name(template) == get_name(planned.template)), None)
+
+
+def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object | None) -> tuple[str, str] | None:
+    """Return the cause and the remedy if a node would get another class or a smaller volume than its `installed` template."""
+    if installed is None or planned.claim is None:
+        return None
+    name = f"claim {step.namespace}/{planned.ref.name}"
+    old_class, new_class = (get_spec(each).get("storageClassName") for each in (installed, planned.template))
+    # a restore can give the claim another class, which the preset then follows
+    follows_claim = planned.installed is None and new_class in (None, get_spec(planned.claim).get("storageClassName"))
+    if CLUSTER_CLASS in step.patches and old_class != new_class and not follows_claim:
+        return (
+            f"{name} cannot change its StorageClass from {old_class or 'the default'} to {new_class or 'the default'}",
+            "Restore `clusters[].storage` in the preset. To move volumes, use bevel-tui backup and restore --storage-class.",
+        )
+    present = get_size(planned.claim)
+    if quantity(planned.size) < min(quantity(present), quantity(get_size(installed))):
+        return (
+            f"{name} has {present}, and cannot shrink to {planned.size}",
+            f"Set at least {present} in the preset ({_FIELDS}).",
+        )
+    return None
+
+
+def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> tuple[str, str] | None:
+    """Return the cause and the remedy if the cluster would refuse the larger size of a claim."""
+    if not planned.must_grow or planned.claim is None:
+        return None
+    name = str(get_spec(planned.claim).get("storageClassName") or "")
+    class_ref, is_chart_class = ObjectRef("storage.k8s.io/v1", "StorageClass", name), False
+    with suppress(Forbidden):
+        is_chart_class = bool(name) and is_fixed_chart_class(running.get(cluster, class_ref) or {})
+    ref, patch = (class_ref, ALLOW_EXPANSION) if is_chart_class else (planned.ref, planned.size_patch)
+    refusal = running.answer(PatchTrial(cluster, ref, json.dumps(patch)))
+    if not refusal:
+        return None
+    remedy = f"Keep {get_size(planned.claim)} in the preset ({_FIELDS})."
+    if is_chart_class or "must support resize" in refusal:
+        start = kubectl(running.clusters[cluster].context)
+        command = f"{start} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"
+        remedy += f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
+    return f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {refusal}", remedy
+
+
+def _check_class(running: Running, cluster: str, template: Object) -> tuple[str, str] | None:
+    """Return the cause and the remedy if the cluster lacks a working class for new claims."""
+    try:
+        classes = running.list(cluster, "storage.k8s.io/v1", "StorageClass")
+    except Forbidden:
+        return None
+    is_auto_mode = is_eks_auto_mode(running.list_if_allowed(cluster, "v1", "Node"))
+    usable = [each for each in classes if not (is_auto_mode and each.get("provisioner") in _NOT_IN_AUTO_MODE)]
+    wanted, names = get_spec(template).get("storageClassName"), sorted(map(get_name, usable))
+    if wanted in names or (not wanted and any(get_annotations(each).get(DEFAULT_CLASS) == "true" for each in usable)):
+        return None
+    cause = f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass"
+    if len(usable) < len(classes):
+        cause += " that works with EKS Auto Mode"
+    if names:
+        return cause, f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
+    if is_auto_mode:
+        return (
+            cause,
+            f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and name it in `clusters[].storage.class`.",
+        )
+    return cause, "Install a storage driver with a StorageClass."

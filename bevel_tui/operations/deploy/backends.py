@@ -1,0 +1,63 @@
+"""Backends of a run: connections, Helm, charts and probes. Tests and other programs can replace them."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, field
+
+from bevel_tui.clusters.connect_clusters import Connect, connect_client
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.helm.chart_sources import parse
+from bevel_tui.clusters.helm.driver import HelmDriver
+from bevel_tui.clusters.helm.release_charts import ReleaseCharts
+from bevel_tui.clusters.interfaces import ChartProvider
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.plan.chart_manifests import manifests
+
+
+def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:
+    """Return the charts of a run.
+
+    They come from the sources of the command line or the preset. Otherwise real clusters get the default sources, and
+    simulated clusters get cached charts or placeholders. Raises BevelError(USAGE).
+    """
+    return ReleaseCharts(
+        manifests=manifests,
+        simulated={name: access.simulation is not None for name, access in clusters.items()},
+        ledger=parse(options.charts) if options.charts else None,
+        gateways=parse(options.gateway_charts) if options.gateway_charts else None,
+        preset=network.charts,
+    )
+
+
+async def _choose_driver(options: RunOptions, environ: Mapping[str, str]) -> HelmDriver:
+    from bevel_tui.clusters.helm.choose_driver import choose
+    from bevel_tui.clusters.helm.guarded_driver import GuardedDriver
+
+    return GuardedDriver(await choose(options.helm, environ=environ))
+
+
+def _make_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ChartProvider:
+
+    return choose_charts(network, options, clusters)
+
+
+def _make_reach(network: Network, options: RunOptions) -> Reach:
+    from bevel_tui.operations.deploy.probe.reachability import LiveReach
+
+    return LiveReach(network, options)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Backends:
+    """Factories for the backends, by default the real ones. Each is called once per run and may raise BevelError.
+
+    `driver` gets the environment for Helm's processes, which does not contain the preset's secrets.
+    """
+
+    connect: Connect = connect_client
+    driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = field(default=_choose_driver)
+    charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(default=_make_charts)
+    reach: Callable[[Network, RunOptions], Reach] = field(default=_make_reach)

@@ -1,0 +1,208 @@
+"""Build and push the images of the user's own code, before a deployment changes anything.
+
+The user's builder does the work, with its own logins, certificates and cache. An image that runs already is not built again, so an
+unchanged preset needs no builder.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+import secrets
+import shutil
+import tempfile
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.helm.child_process import run_child
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.local_networks import find_by_context, list_local_networks
+from bevel_tui.clusters.secret_references import environment_without_secrets
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.stated_variables import read_stated_variables
+from bevel_tui.platforms.common.image_build import ImageBuild
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import get_labels
+from bevel_tui.records.preset_problem import printable
+
+BUILDERS = ("docker", "podman", "buildah")
+#: the environment variable with the builder to use
+BUILDER_VARIABLE = "BEVEL_TUI_BUILDER"
+#: `Notice.code`: a simulated cluster does not run the user's code
+CODE_NOT_RUN = "code-not-run"
+#: the last lines of a builder's output that an error shows
+_SHOWN_LINES = 25
+#: seconds within which a builder must say that it works
+_PATIENCE = 30
+#: seconds for which a built server must keep running
+_TRIAL = 5
+#: the line with which BuildKit, or else podman, buildah or Docker's earlier builder, begins a step
+_STEP = re.compile(r"#\d+ (\[[^]]*\d+/\d+\] .*)|((?:\[\d+/\d+\] )?step \d+.*)", re.IGNORECASE)
+
+
+def read_versions(network: Network) -> Network:
+    """Return the network with the versions of its source folders. Raises BevelError."""
+    sources = platform(network.platform.type).sources()
+    return network if sources is None else sources.read_versions(network)
+
+
+async def build_images(run: Run) -> None:
+    """Build and push each image that no cluster runs yet. Raises BevelError."""
+    sources = platform(run.network.platform.type).sources()
+    environment = environment_without_secrets(run.plan.steps)
+    for build in sources.list_builds(run.network) if sources else ():
+        clusters = [run.clusters[name] for name in dict(build.deployments)]
+        if all(access.simulation is not None for access in clusters):
+            text = (
+                f"The sandbox neither builds nor runs your code. It only simulates the deployment of {build.subject}."
+            )
+            run.emit(Notice(text=text, code=CODE_NOT_RUN))
+        elif not await _is_running(build, run.clusters):
+            # the local registry has no TLS, and a program named docker may be podman
+            local = find_by_context(clusters[0].context)
+            builder = local.engine if local else await choose_builder(build, environment)
+            architecture = await _find_architecture(clusters)
+            run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
+            await build_and_push(build, builder, architecture, environment, lambda text: run.emit(Notice(text=text)))
+            run.emit(Notice(text=f"Pushed {build.image}"))
+            # stated variables may be secrets, or name services that only the cluster has
+            has_variables = any(read_stated_variables(run.network, access.name, "chaincode") for access in clusters)
+            if build.trial_variables and not has_variables:
+                await try_image(build, builder, environment)
+
+
+async def _is_running(build: ImageBuild, clusters: Mapping[str, ConnectedCluster]) -> bool:
+    """Whether a ready Deployment proves that the registry has the image."""
+    for name, ref in build.deployments:
+        try:
+            deployment = await clusters[name].client.get(ref)
+        except ApiError as error:
+            raise cluster_error(clusters[name].client, error) from None
+        if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
+            continue
+        if any(
+            container.get("image", "").endswith(build.image)
+            for container in deployment["spec"]["template"]["spec"]["containers"]
+        ):
+            return True
+    return False
+
+
+async def _find_architecture(clusters: Sequence[ConnectedCluster]) -> str:
+    """Return the architecture of most nodes. It is amd64 for users who may not list nodes."""
+    counts = Counter[str]()
+    for access in clusters:
+        try:
+            nodes = await access.client.list("v1", "Node", None)
+        except ApiError:
+            continue
+        counts.update(get_labels(node).get("kubernetes.io/arch", "amd64") for node in nodes)
+    return counts.most_common(1)[0][0] if counts else "amd64"
+
+
+async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> str:
+    """Return the first builder that works: docker is often installed without a running daemon. Raises BevelError(USAGE)."""
+    chosen = os.environ.get(BUILDER_VARIABLE)
+    reasons = []
+    for builder in (chosen,) if chosen else BUILDERS:
+        if shutil.which(builder) is None:
+            reasons.append(f"{builder}: not found on the PATH")
+            continue
+        code, lines = await _run_builder([builder, "info"], environment, _PATIENCE)
+        if code == 0:
+            return builder
+        reasons.append(f"{builder}: {lines[-1] if lines else f'exit code {code}'}")
+    raise BevelError(
+        Code.USAGE,
+        f"No image builder works on this machine, so {build.subject} cannot be built.",
+        details=tuple(reasons),
+        remedy="Install or start docker, podman or buildah. The clusters are unchanged.",
+    )
+
+
+async def build_and_push(
+    build: ImageBuild,
+    builder: str,
+    architecture: str,
+    environment: Mapping[str, str],
+    report: Callable[[str], None] = lambda _: None,
+) -> None:
+    """`report` gets each step when it begins. Raises BevelError(BUILD_FAILED) with the end of the builder's output."""
+    reported_steps: set[str] = set()
+
+    def report_step(line: str) -> None:
+        if (match := _STEP.match(line)) and line not in reported_steps:  # BuildKit repeats steps that run side by side
+            reported_steps.add(line)
+            report(f"Building {build.subject}: {printable((match[1] or match[2]).strip(), 100)}")
+
+    with tempfile.TemporaryDirectory(prefix="bevel-tui-build-") as folder:
+        await asyncio.to_thread(build.write_context, Path(folder), architecture)
+        options = ["--platform", f"linux/{architecture}", "-f", str(Path(folder, "Dockerfile")), "-t", build.image]
+        options += [f"--build-arg={argument}" for argument in build.arguments]
+        code, lines = await _run_builder([builder, "build", *options, folder], environment, on_line=report_step)
+    if code:
+        raise BevelError(Code.BUILD_FAILED, f"{builder} could not build {build.subject}.", details=tuple(lines))
+    report(f"Pushing {build.image}")
+    is_local = any(build.image.startswith(f"{local.registry}/") for local in list_local_networks())
+    options = ["--tls-verify=false"] if is_local and builder != "docker" else []  # docker does so for loopback
+    code, lines = await _run_builder([builder, "push", *options, build.image], environment)
+    if code:
+        raise BevelError(
+            Code.BUILD_FAILED,
+            f"{builder} could not push {build.image}.",
+            details=tuple(lines),
+            remedy=f"The clusters are unchanged. Check the registry's name, and log in: {builder} login {build.image.partition('/')[0]}",
+        )
+
+
+async def try_image(build: ImageBuild, builder: str, environment: Mapping[str, str]) -> None:
+    """Start the image without a network. Raises BevelError(BUILD_FAILED) if it exits.
+
+    Nothing is proved if the builder cannot start it, as with buildah or another architecture.
+    """
+    name = f"bevel-tui-trial-{secrets.token_hex(4)}"
+    options = ["--detach", f"--name={name}", "--network=none", "--cap-drop=ALL", "--pull=never"]
+    options += [f"--env={variable}" for variable in build.trial_variables]
+    try:
+        code, lines = await _run_builder([builder, "run", *options, build.image], environment, _PATIENCE)
+        if code or any("platform" in line for line in lines):  # both builders warn of another architecture
+            return
+        code, exit_codes = await _run_builder([builder, "wait", name], environment, _TRIAL)
+        if code or not exit_codes:
+            return
+        _, lines = await _run_builder([builder, "logs", name], environment, _PATIENCE)
+        raise BevelError(
+            Code.BUILD_FAILED,
+            f"The image of {build.subject} does not run as a server: it exits with code {exit_codes[-1]}.",
+            details=tuple(lines),
+            remedy="The clusters are unchanged. Correct the code. If it needs variables or services of the cluster, "
+            "set its `env` in the preset; bevel-tui then skips this trial.",
+        )
+    finally:
+        await _run_builder([builder, "kill", name], environment, _PATIENCE)  # podman's removal would wait ten seconds
+        await _run_builder([builder, "rm", "--force", "--volumes", name], environment, _PATIENCE)
+
+
+async def _run_builder(
+    command: Sequence[str],
+    environment: Mapping[str, str],
+    limit: float | None = None,
+    on_line: Callable[[str], None] | None = None,
+) -> tuple[int, list[str]]:
+    """Return the exit code and the last lines of the output. Cancellation ends the process."""
+    try:
+        code, output, _ = await run_child(command, environment, limit=limit, merged=True, on_line=on_line)
+    except TimeoutError:
+        return 1, [f"no response within {limit} s"]
+    except OSError as error:
+        return 1, [str(error)]
+    lines = [line for line in output.expandtabs().splitlines() if line.strip()]
+    return code, [printable(line, 300) for line in lines[-_SHOWN_LINES:]]

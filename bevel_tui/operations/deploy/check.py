@@ -1,0 +1,115 @@
+"""Reachability checks of a plan, without a deployment. Pods that are started for the checks are deleted afterwards.
+
+A cluster that cannot be read does not prevent the checks of the others.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.operations.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
+from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
+from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
+from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import CheckDone
+from bevel_tui.records.steps import CheckStep
+from bevel_tui.records.text.shell import kubectl
+
+
+async def check_body(run: Run) -> bool:
+    """Connect to the clusters and run the checks of all clusters in parallel, each once. Raises BevelError."""
+    opened = await run.cancel.unless_stopped(_open_clusters(run))
+    if opened is None:
+        return False
+    steps, cluster_errors = opened
+    refusals = await run.cancel.unless_stopped(list_failed_checks(run.proposal, run.clusters)) or []
+    reach = run.backends.reach(run.network, run.options)
+    by_id = {step.id: step for step in steps}
+    ours = (step.id for step in steps if step.managed and step.cluster in run.clusters)
+    asking = CheckSettings(
+        reach=reach,
+        plan=run.plan,
+        emit=run.emit,
+        cancel=run.cancel,
+        hosts=run.progress.hosts,
+        rounds=CheckRounds(ours, platform(run.network.platform.type).checks().common),
+        retry=run.options.retry,
+        together=True,
+        here=run.options.vantage != "clusters",
+        inside=run.options.vantage in ("clusters", "both"),
+        transaction=run.options.transaction,
+        judge=lambda results: judge_ledger(run.network, run.plan, run.clusters, results, run.options.retry),
+    )
+
+    async def perform(task: Task, hold: Hold) -> Result:
+        step = by_id[task.id]
+        try:
+            if step.managed and step.cluster in run.clusters:
+                result = await run_checks(asking, run.clusters[step.cluster], step)
+                return _report_refusals(run, step, refusals) or result
+            managed_access = next(iter(run.clusters.values()))
+            if not step.managed:
+                return await ask_elsewhere(reach, managed_access, step, run.emit)
+            return await _check_unreadable_cluster(run, reach, managed_access, step, cluster_errors[step.cluster])
+        except ApiError as error:
+            asked_access = run.clusters.get(step.cluster) or next(iter(run.clusters.values()))
+            raise cluster_error(asked_access.client, error) from None
+
+    tasks = [Task(step.id, budget=run.options.budget("check")) for step in steps]
+    await execute(tasks, perform, cancel=run.cancel, observe=run.observe())
+    return True
+
+
+def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> Result | None:
+    """Report what blocks a deployment in the step's cluster. Return None if nothing does."""
+    results = [result for result in refusals if result.cluster == step.cluster]
+    for result in results:
+        run.emit(CheckDone(step=step.id, result=result))
+    return Result("failed", results[0].summary, results[0].remedy) if results else None
+
+
+async def _check_unreadable_cluster(
+    run: Run, reach: Reach, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
+) -> Result:
+    """Run the checks from outside for a managed cluster that cannot be read. Raises ApiError."""
+    result = CheckResult(
+        id="cluster-api",
+        category="gateway",
+        cluster=step.cluster,
+        target=f"context {run.network.cluster(step.cluster).context}",
+        status="failed",
+        summary=error.message,
+        code=f"cluster-{error.code}",
+        evidence=error.details,
+        remedy=error.remedy,
+        command=f"{kubectl(run.network.cluster(step.cluster).context)} version",
+    )
+    run.emit(CheckDone(step=step.id, result=result))
+    await ask_elsewhere(reach, managed_access, step, run.emit)
+    return Result("failed", error.message, error.remedy)
+
+
+async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelError]]:
+    """Return the check steps, and the errors of clusters that cannot be used. Raises BevelError."""
+    errors = await run.open_usable({step.cluster for step in _check_steps(run) if step.managed})
+    run.adopt(
+        await make_partial_proposal(
+            run.preset, run.clusters, run.command, run.options, run.backends, lacks_clusters=bool(errors)
+        )
+    )
+    steps = _check_steps(run)
+    run.started(steps)
+    return steps, errors
+
+
+def _check_steps(run: Run) -> list[CheckStep]:
+    """Return the check steps of all clusters, or none if no cluster is managed. Others are checked from a managed one."""
+    steps = [step for step in run.plan.steps if isinstance(step, CheckStep)]
+    return steps if any(step.managed for step in steps) else []

@@ -1,0 +1,222 @@
+"""Decisions on releases of existing organizations, which another program deployed.
+
+Such a release keeps the values that it runs with, except for those that the preset determines (`ReleaseStep.decided`).
+The release records have no digest of the values, because these may contain
+passwords. Instead, the label `DIGEST` has the value `KEPT` after bevel-tui has upgraded the release.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from bevel_tui.clusters.helm.argocd_applications import application_release
+from bevel_tui.clusters.helm.running_values import FLUX, RevisionValues, merge_values, nest_value, running
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.gitops_releases import applied_by, running_tags
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
+from bevel_tui.plan.masked_json import is_secret_key
+from bevel_tui.platforms.common.chart_values import text, value
+from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
+from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.argocd import MANAGER
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ReleaseStep
+
+#: value of the label `DIGEST` for a release that keeps its values
+KEPT = "kept"
+
+#: paths of values that a new release takes from an installed one in its namespace; `Adoption.COMMON` has more
+_COMMON = ("global.serviceAccountName", "global.cluster", "global.vault", "image.pullSecret")
+#: values that every preset determines if it contains them
+_PLACEMENT = "global.placement"
+
+
+@dataclass(frozen=True, slots=True)
+class KeptReleaseDecision:
+    """Decision on one release. `step` has the values that the release keeps.
+
+    If `repair` is None, the release must not be changed, for the reason in `cause`.
+    """
+
+    step: ReleaseStep = field(repr=False)
+    repair: Repair | None
+    cause: str
+    #: whether the cluster must be checked for missing or unready objects
+    installed_here: bool = False
+
+
+def keeps_values(step: ReleaseStep, records: tuple[Record, ...]) -> bool:
+    """Whether a release keeps its values. A release that was installed before the organization was adopted does not."""
+    return step.decided is not None and (not records or records[-1].digest in (None, KEPT))
+
+
+def decide_kept_release(
+    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
+) -> KeptReleaseDecision:
+    """Compare a release with the values that the preset determines. Raises BevelError."""
+    owner = proposal.shared.owner(step, proposal.plan.network_name)
+    if not records:
+        applied = applied_by(step, observed.get, recorded=False)
+        if applied is not None:
+            return _decide_without_records(observed, step, applied.program)
+        return KeptReleaseDecision(
+            _with_common_values(proposal, observed, step),
+            TABLE["absent", hooks_of(step.expects)],
+            "it is not installed",
+        )
+    newest = records[-1]
+    installed_here = newest.network == owner
+    # a failed upgrade by another program has left the previous revision running
+    base = newest if installed_here else next((r for r in reversed(records) if r.status == "deployed"), newest)
+    running_values = _read_running_values(observed, step, base)
+    wanted_step = with_values(step, running_values)
+    state = find_situation(records, digest=KEPT, network=owner, now=proposal.running.time)
+    if not installed_here and newest.status not in ("deployed", "failed"):
+        cause = f"another program has an unfinished operation on it ({newest.status})"
+        return KeptReleaseDecision(wanted_step, TABLE["unknown", "none"], cause)
+    if installed_here and newest.status != "deployed":
+        repair = TABLE[state, hooks_of(wanted_step.expects)]
+        return KeptReleaseDecision(wanted_step, repair, repair.cause, installed_here)
+    changed_paths = [
+        path for path in determined_paths(step) if not _has_same_value(step.values, running_values.values, path)
+    ]
+    if not changed_paths:
+        return KeptReleaseDecision(wanted_step, TABLE["same", "none"], "its values are unchanged", installed_here)
+    changes_text = ", ".join(
+        f"{path} from {value(running_values.values, path)} to {value(step.values, path)}" for path in changed_paths
+    )
+    if running_values.manager:
+        cause = f"{running_values.manager} applies it: change {changes_text} in the Git repository that {running_values.manager} syncs from"
+        return KeptReleaseDecision(wanted_step, None, cause)
+    if value(running_values.given, "global.podPolicy") is not None:
+        # Only the patched chart of an export fills in its passwords. Bevel's own would leave them empty.
+        cause = f"it was installed from an export of bevel-tui: export the preset again, and apply that to change {changes_text}"
+        return KeptReleaseDecision(wanted_step, None, cause)
+    if running_values.chart_version != chart_version:
+        cause = (
+            f"it is running version {running_values.chart_version} of its chart and {chart_version} would replace it, which changes more "
+            f"than {changes_text}; upgrade it with the charts that were used to install it"
+        )
+        return KeptReleaseDecision(wanted_step, None, cause)
+    return KeptReleaseDecision(
+        wanted_step,
+        replace(TABLE["different", "none"], cause=f"the preset changes {changes_text}"),
+        f"the preset changes {changes_text}",
+        installed_here,
+    )
+
+
+def _decide_without_records(observed: ClusterView, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
+    """Compare a release that another program applies without Helm. Its objects show the running version."""
+    tags = running_tags(step, determined_paths(step), observed.get)
+    changed_tags = {path: tag for path, tag in tags.items() if tag != text(step.values, path)}
+    if not changed_tags:
+        return KeptReleaseDecision(step, TABLE["same", "none"], f"{manager} applies it")
+    changes_text = ", ".join(f"{path} from {tag} to {text(step.values, path)}" for path, tag in changed_tags.items())
+    if manager not in (FLUX, MANAGER):
+        return KeptReleaseDecision(step, None, f"{manager} installed it: change {changes_text} with that program")
+    return KeptReleaseDecision(
+        step, None, f"{manager} applies it: change {changes_text} in the Git repository that {manager} syncs from"
+    )
+
+
+def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
+    """Return the paths that the preset determines and has a value for."""
+    return tuple(path for path in (*(step.decided or ()), _PLACEMENT) if value(step.values, path) is not None)
+
+
+def with_values(step: ReleaseStep, found: RevisionValues) -> ReleaseStep:
+    """Return the step with the values of the installed release, and the preset's values for the determined paths.
+
+    Of all chart patches, only those that such a value needs are applied, so that nothing else changes.
+    """
+    values: dict[str, Any] = dict(found.given)
+    for path in determined_paths(step):
+        preset_value = value(step.values, path)
+        if not _has_same_value(step.values, found.values, path):
+            values = merge_values(values, nest_value(path, preset_value))
+    for_version = [patch for patch in step.patches if patch.startswith(VERSION_PATCH)]
+    form = replace(
+        step,
+        values=values,
+        patches=(*for_version, *((POD_PLACEMENT,) if value(values, _PLACEMENT) is not None else ())),
+        produces=(),
+        earlier=(),
+    )
+    return replace(form, expects=expected_objects(manifests(form)))
+
+
+def _with_common_values(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> ReleaseStep:
+    """Return the step for a new release, with the common values of the organization's other releases in its namespace."""
+    installed_values = _values_of_others(proposal, observed, step)
+    adoption = platform(proposal.network.platform.type).adoption()
+    values: dict[str, Any] = dict(step.values)
+    for path in (*_COMMON, *(adoption.COMMON if adoption else ())):
+        if (common := value(installed_values, path)) is not None and _has_parent_value(step.values, path):
+            values = merge_values(values, nest_value(path, common))
+    return replace(step, values=values)
+
+
+def _values_of_others(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> Mapping[str, Any]:
+    """Return the values of a running release in the same namespace, preferably one with the same chart."""
+    other_releases = [
+        other_release
+        for other_release in proposal.plan.steps
+        if isinstance(other_release, ReleaseStep)
+        and (other_release.cluster, other_release.namespace) == (step.cluster, step.namespace)
+    ]
+    for other_release in sorted(other_releases, key=lambda other_release: other_release.chart != step.chart):
+        records = observed.records(str(other_release.namespace), other_release.release)
+        if records and records[-1].status == "deployed" and keeps_values(other_release, records):
+            return (_read_running_values(observed, other_release, records[-1])).given
+    for other_release in sorted(other_releases, key=lambda other_release: other_release.chart != step.chart):
+        stored = observed.stored_elsewhere(str(other_release.namespace), other_release.release)
+        if stored is not None:
+            return observed.unpack_object(stored.content, running).given
+    names = {other_release.release for other_release in other_releases}
+    applied = [
+        release for application in observed.applications() if (release := application_release(application)) is not None
+    ]
+    same = [release for release in applied if release.namespace == step.namespace and release.name in names]
+    return next((r.given for r in sorted(same, key=lambda r: r.chart != step.chart)), {})
+
+
+def _read_running_values(observed: ClusterView, step: ReleaseStep, record: Record) -> RevisionValues:
+    try:
+        return observed.unpack(step, record, running)
+    except ValueError as error:
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"The values of release {step.namespace}/{step.release} cannot be read: {error}",
+            remedy=f"Check that helm get values {step.release} -n {step.namespace} shows the release's values.",
+        ) from None
+
+
+def _has_same_value(first_values: Mapping[str, Any], second_values: Mapping[str, Any], path: str) -> bool:
+    """Whether templates read the same value at `path`. For example, a tag may be a number in one of the trees."""
+    first, second = value(first_values, path), value(second_values, path)
+    return bool(first == second) or text(first_values, path) == text(second_values, path)
+
+
+def _has_parent_value(values: Mapping[str, Any], path: str) -> bool:
+    """Whether a chart reads a value at `path`: its values contain the parent."""
+    parent = path.rpartition(".")[0]
+    return not parent or value(values, parent) is not None
+
+
+def list_secret_texts(values: Any, key: str = "") -> Iterator[str]:
+    """Yield the texts under keys that look secret. They must not appear in events."""
+    if isinstance(values, Mapping):
+        for name, child in values.items():
+            yield from list_secret_texts(child, str(name))
+    elif isinstance(values, list | tuple):
+        for child in values:
+            yield from list_secret_texts(child, key)
+    elif isinstance(values, str) and is_secret_key(key):
+        yield values

@@ -1,0 +1,110 @@
+"""One cluster of a `Running`, with the reads that the decisions for its releases have in common."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+from bevel_tui.clusters.helm.argocd_applications import API, KIND
+from bevel_tui.clusters.helm.release_records import unpacked
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.decide.questions import Unpacked
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, slots=True)
+class StoredRecord:
+    """A record of Helm with its place. `content` is the Secret or ConfigMap; it may contain passwords."""
+
+    kind: str
+    namespace: str
+    content: Object = field(repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterView:
+    """The methods raise as those of `Running` do."""
+
+    running: Running
+    name: str
+
+    def records(self, namespace: str, release: str) -> tuple[Record, ...]:
+        """All revisions of a release, the oldest first."""
+        return self.running.namespace(self.name, namespace).releases.get(release, ())
+
+    def get(self, ref: ObjectRef) -> Object | None:
+        """See `Running.get`."""
+        return self.running.get(self.name, ref)
+
+    def find(self, ref: ObjectRef) -> Object | None:
+        """See `Running.find`."""
+        return self.running.find(self.name, ref)
+
+    def find_all(self, refs: Iterable[ObjectRef]) -> dict[ObjectRef, Object | None]:
+        """Like `find`, in one round of the observation."""
+        wanted = tuple(refs)
+        return dict(zip(wanted, apply_to_each(self.find, wanted), strict=True))
+
+    def unpack(self, step: ReleaseStep, record: Record, unpack: Callable[[Any], T]) -> T:
+        """The content of a revision. Raises ValueError if it is absent or damaged."""
+        secret = self.get(ObjectRef("v1", "Secret", record.secret, step.namespace))
+        if secret is None:
+            raise ValueError(f"Secret {record.secret} does not exist")
+        return self.unpack_object(secret, unpack)
+
+    def unpack_object(self, stored: Object, unpack: Callable[[Any], T]) -> T:
+        """The content of a Secret or ConfigMap with a record of Helm. Raises ValueError if it is damaged."""
+        key = (self.name, str(stored["kind"]), str(get_namespace(stored)), get_name(stored))
+        content = self.running.answer(Unpacked(key, unpack, stored))
+        if isinstance(content, ValueError):
+            raise content
+        return content
+
+    def applications(self) -> tuple[Object, ...]:
+        """Argo CD's Applications."""
+        return self.everywhere(API, KIND)
+
+    def inventory(self, network: str) -> Network | None:
+        """The network that bevel-tui has applied to this cluster. None if there is none, or if it is unreadable."""
+        text = ((self.get(stored_records.inventory_ref(network)) or {}).get("data") or {}).get(
+            stored_records.NETWORK_KEY
+        )
+        try:
+            return None if text is None else stored_records.parse_inventory(network, text)
+        except BevelError:  # of a newer version
+            return None
+
+    def everywhere(self, api_version: str, kind: str, labels: str | None = None) -> tuple[Object, ...]:
+        """The objects of a kind in all namespaces; none if the user may not list them or the kind does not exist."""
+        try:
+            return self.running.list(self.name, api_version, kind, labels=labels)
+        except (Forbidden, UnknownKind):
+            return ()
+
+    def stored_elsewhere(self, namespace: str, release: str) -> StoredRecord | None:
+        """The newest record of a release that Helm does not keep in a Secret of the release's namespace.
+
+        Flux keeps it in the namespace of the HelmRelease (``storageNamespace``), and ``HELM_DRIVER=configmap`` in a
+        ConfigMap. Only the record itself says which namespace its release has. None if there is none, or if the user
+        may not list these objects in all namespaces.
+        """
+        labels = f"owner=helm,name={release}"
+        secrets, config_maps = apply_to_each(lambda kind: self.everywhere("v1", kind, labels), ("Secret", "ConfigMap"))
+        by_version = {}
+        for stored in (*(each for each in secrets if get_namespace(each) != namespace), *config_maps):
+            with contextlib.suppress(ValueError):
+                record = self.unpack_object(stored, unpacked)
+                if record.get("namespace") == namespace:
+                    by_version[int(record.get("version") or 0)] = StoredRecord(
+                        stored["kind"], str(get_namespace(stored)), stored
+                    )
+        return by_version[max(by_version)] if by_version else None

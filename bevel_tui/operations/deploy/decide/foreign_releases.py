@@ -1,0 +1,260 @@
+"""Releases, gateways and definitions that another hand installed. They are used or left alone.
+
+A release belongs to bevel-tui if Helm's record has the label of this network, or of a network that shares it. Everything
+else that is in the way of a release is refused before the first change, together with the setting of the preset that
+uses it. Only ``--allow-destructive CLUSTER/NAMESPACE/RELEASE`` permits to replace exactly that release.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from bevel_tui.gateways.running import RunningGateway, running_gateways
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.gitops_releases import WORKLOADS, program_of, release_of
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
+from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.labels import is_ours
+from bevel_tui.records.objects import Object
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import quoted
+
+#: cluster-wide kinds whose objects are read one by one: all definitions of a cluster can have many megabytes
+_SINGLE = frozenset({"CustomResourceDefinition", "Namespace"})
+
+
+def full_name(step: ReleaseStep) -> str:
+    """Return the only name for ``--allow-destructive`` that permits to replace a release of another program."""
+    return f"{step.cluster}/{step.namespace}/{step.release}"
+
+
+def choose_action(
+    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...]
+) -> Repair | None:
+    """Return the action for a release that bevel-tui did not install. None if it did, or if nothing is in the way.
+
+    Raises BevelError if the cluster does not respond.
+    """
+    if records and records[-1].network == proposal.shared.owner(step, proposal.plan.network_name):
+        return None
+    if not records or records[-1].status == "uninstalled":
+        return _choose_for_unrecorded(proposal, observed, step)
+    return _choose_for_recorded(proposal, observed, step, records)
+
+
+def _choose_for_recorded(
+    proposal: Proposal, observed: ClusterView, step: ReleaseStep, records: tuple[Record, ...]
+) -> Repair | None:
+    """Return the action for a release with records of Helm in its namespace, the newest of which is not ours."""
+    newest, network = records[-1], proposal.plan.network_name
+    owner = proposal.shared.owner(step, network)
+    inventory = observed.inventory(network)
+    if newest.network is not None and (proposal.shared.used_by(step) or _has_gateway(inventory, step)):
+        state = find_situation(records, digest=None, network=newest.network, now=proposal.running.time)
+        inherited = TABLE[state, hooks_of(step.expects)]
+        cause = f"network {newest.network}, which installed it, no longer exists"
+        return replace(inherited, cause=cause) if state == "different" else inherited
+    if newest.network is None and any(record.network == owner for record in records):
+        return replace(TABLE["different", "none"], cause="it was upgraded without bevel-tui")
+    existing = _find_existing_objects(observed, step)
+    program = next((applied.program for obj in existing if (applied := program_of(obj))), "")
+    replaceable = not program and not newest.status.startswith("pending-")
+    permitted = full_name(step) in proposal.command.allowed
+    if replaceable and (permitted or (newest.network is None and _was_adopted(inventory, step))):
+        return TAKE_OVER
+    installer = program or (f"network {newest.network}" if newest.network else "another program")
+    return _make_refusal(
+        f"{installer} installed it with Helm", _how_to_use(proposal, observed, step), replaceable=replaceable
+    )
+
+
+def _choose_for_unrecorded(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> Repair | None:
+    """Return the action for a release without a record in its namespace, whose objects may exist all the same."""
+    existing = _find_existing_objects(observed, step)
+    own_release = (str(step.namespace), step.release)
+    # an organization that moves leaves cluster-wide objects of its former releases, which this run removes
+    removed_releases = {
+        (str(removal.namespace), removal.release)
+        for removal in proposal.removed
+        if isinstance(removal, ReleaseStep) and removal.cluster == step.cluster
+    }
+    foreign_objects = [obj for obj in existing if release_of(obj) not in {own_release, *removed_releases}]
+    if foreign_objects:
+        if len(foreign_objects) == len([item for item in step.expects if not item.hook]) and _defines_kinds(
+            foreign_objects
+        ):
+            return replace(
+                TABLE["same", "none"], cause="another program installed its definitions; they are left unchanged"
+            )
+        names = ", ".join(f"{obj['kind']} {obj['metadata']['name']}" for obj in foreign_objects[:3])
+        more = f" and {len(foreign_objects) - 3} more objects" if len(foreign_objects) > 3 else ""
+        return _make_refusal(
+            f"{_describe_owner(foreign_objects[0])} created {names}{more}", _how_to_use(proposal, observed, step)
+        )
+    if any(obj["kind"] in WORKLOADS for obj in existing):
+        stored = observed.stored_elsewhere(*own_release)
+        program = next((applied.program for obj in existing if (applied := program_of(obj))), "")
+        if stored is not None or program:
+            place = (
+                f", which stores the release record in {stored.kind}s in namespace {stored.namespace}" if stored else ""
+            )
+            return _make_refusal(
+                f"{program or 'another program'} installed it with Helm{place}", _how_to_use(proposal, observed, step)
+            )
+        if not _inventory_contains(observed.inventory(proposal.plan.network_name), step):
+            reason = "it is running, but bevel-tui cannot find a Helm record for it"
+            return _make_refusal(reason, _how_to_use(proposal, observed, step))
+    if step.id == gateway_ready_id(step.cluster) and not existing:
+        running = [gateway for gateway in _find_running_gateways(proposal, observed) if gateway.serves_default]
+        if running:
+            reason = f"another program is running a gateway in namespace {running[0].namespace}, which would serve the same routes"
+            return _make_refusal(reason, _how_to_use(proposal, observed, step))
+    return None
+
+
+def defer_to_gitops(observed: ClusterView, step: ReleaseStep, repair: Repair) -> Repair:
+    """Return the action for an own release, which a GitOps program may have taken over: then only that program acts.
+
+    Raises BevelError if the cluster does not respond.
+    """
+    if repair.word not in ("upgrade", "repair"):
+        return repair
+    program = next(
+        (applied.program for obj in _find_existing_objects(observed, step) if (applied := program_of(obj))), ""
+    )
+    if not program:
+        return repair
+    if repair.word == "repair":
+        return replace(TABLE["same", "none"], cause=f"{program} applies and repairs it")
+    return Repair("refuse", f"{program} applies it: make this change in the Git repository that {program} syncs from")
+
+
+def list_replacements(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
+    """Return the releases of other programs that the deployment would have to change."""
+    changes = []
+    steps = {step.id: step for step in proposal.plan.steps}
+    for name, decided in decisions.items():
+        step = steps[name]
+        # an operation in progress ends the step, not the run
+        if (
+            isinstance(step, ReleaseStep)
+            and decided.action == "refuse"
+            and decided.repair is not TABLE["unknown", "none"]
+        ):
+            permission = full_name(step) if decided.repair is not None and decided.repair.replaceable else ""
+            subject = f"{full_name(step)}: {decided.cause}"
+            changes.append(Effect(action="replace-release", subject=subject, steps=(name,), name=permission))
+    return changes
+
+
+# ---------------------------------------------------------------- what exists
+
+
+def _find_existing_objects(observed: ClusterView, step: ReleaseStep) -> list[Object]:
+    """Return the existing objects of a release that bevel-tui did not create, without hooks."""
+
+    def get(ref: ObjectRef) -> Object | None:
+        if ref.namespace is None and ref.kind not in _SINGLE:  # one list serves all releases
+            all_objects = observed.everywhere(ref.api_version, ref.kind)
+            if all_objects:
+                return next((obj for obj in all_objects if obj["metadata"]["name"] == ref.name), None)
+        try:
+            return observed.get(ref)
+        except BevelError as error:
+            if error.code is Code.ACCESS_DENIED:  # `rights.review_permissions` lists all missing permissions later
+                return None
+            raise
+
+    refs = [item.ref for item in step.expects if not item.hook]
+    if get(ObjectRef("v1", "Namespace", str(step.namespace))) is None:
+        refs = [ref for ref in refs if ref.namespace != step.namespace]
+    existing_objects = apply_to_each(get, refs)
+    return [obj for obj in existing_objects if obj is not None and not is_being_deleted(obj) and not is_ours(obj)]
+
+
+def _defines_kinds(objects: Iterable[Mapping[str, Any]]) -> bool:
+    return any(obj["kind"] == "CustomResourceDefinition" for obj in objects)
+
+
+def _describe_owner(obj: Mapping[str, Any]) -> str:
+    """Return the release or program that an object belongs to, as the beginning of a sentence."""
+    if (applied := program_of(obj)) is not None:
+        return applied.program
+    release = release_of(obj)
+    return f"Helm release {'/'.join(release)}" if release else "another program"
+
+
+def _find_running_gateways(proposal: Proposal, observed: ClusterView) -> Sequence[RunningGateway]:
+    """Return the gateways of the network's type that run in a cluster, whoever installed them."""
+    workloads = [
+        *observed.everywhere("apps/v1", "Deployment"),
+        *observed.everywhere("apps/v1", "DaemonSet"),
+    ]
+    return running_gateways(proposal.network.gateway.type, workloads, observed.everywhere("v1", "Service"))
+
+
+# ---------------------------------------------------------------- the way to use it
+
+
+def _make_refusal(cause: str, way: str, *, replaceable: bool = False) -> Repair:
+    return Repair("refuse", f"{cause}. {way}", replaceable=replaceable)
+
+
+def _how_to_use(proposal: Proposal, observed: ClusterView, step: ReleaseStep) -> str:
+    """Return the setting of the preset that uses what exists, as a sentence without its full stop."""
+    if step.id == external_dns_id(step.cluster):
+        return "To use that external-dns instance, remove dns.external_dns from the preset"
+    if step.origin == "ledger":
+        return (
+            f"To manage that network, generate a preset for it: bevel-tui adopt --context {quoted(proposal.running.clusters[step.cluster].context)}. "
+            "To deploy a second network, use a different name for the organization"
+        )
+    names = [cluster.name for cluster in proposal.network.clusters]
+    path = f"clusters[{names.index(step.cluster)}].existing_gateway"
+    running = _find_running_gateways(proposal, observed)
+    if not running:
+        return f"To use that gateway, set {path} in the preset to the gateway's Service"
+    if not running[0].service:
+        return (
+            f"No Service exposes {running[0].namespace}/{running[0].workload} externally. To use that gateway, create a Service "
+            f"of type LoadBalancer, and set {path} in the preset to that Service"
+        )
+    return f"To use that gateway, set {path} in the preset to {running[0].setting}"
+
+
+# ---------------------------------------------------------------- inventory
+
+
+def _inventory_contains(inventory: Network | None, step: ReleaseStep) -> bool:
+    """Whether the inventory has the release's organization, or the gateway of its cluster."""
+    if inventory is None:
+        return False
+    if step.origin != "ledger":
+        return _has_gateway(inventory, step)
+    names = {organization.name for organization in inventory.organizations if organization.cluster == step.cluster}
+    return step.organization is None or step.organization in names
+
+
+def _has_gateway(inventory: Network | None, step: ReleaseStep) -> bool:
+    """Whether the applied network installed a gateway in the release's cluster."""
+    if inventory is None or step.origin == "ledger" or inventory.gateway.type == "none":
+        return False
+    return any(cluster.name == step.cluster and cluster.existing_gateway is None for cluster in inventory.clusters)
+
+
+def _was_adopted(inventory: Network | None, step: ReleaseStep) -> bool:
+    """Whether the release belongs to an organization that bevel-tui manages after `adopt`."""
+    return inventory is not None and any(
+        (organization.name, organization.cluster, organization.state) == (step.organization, step.cluster, "existing")
+        for organization in inventory.organizations
+    )

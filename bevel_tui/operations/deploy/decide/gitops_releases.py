@@ -1,0 +1,149 @@
+"""Releases that another program applies: Flux with Helm; Argo CD, or an unknown program, without records of Helm."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bevel_tui.clusters.helm.running_values import FLUX, FLUX_NAME, merge_values, nest_value
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.records.argocd import MANAGER, TRACKING, application_of
+from bevel_tui.records.objects import Object, get_annotations, get_labels, get_pod_spec
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import quoted
+
+Get = Callable[[ObjectRef], Object | None]
+
+#: annotations that Helm writes on the objects of a release
+_HELM, _HELM_NAMESPACE = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
+#: label with the name of the Kustomization [kustomize-controller: docs/spec/v1/kustomizations.md]
+_KUSTOMIZATION = "kustomize.toolkit.fluxcd.io/name"
+#: kinds whose objects run pods
+WORKLOADS = frozenset({"Deployment", "DaemonSet", "StatefulSet"})
+#: stands for a tag that is looked for in a rendered chart
+_MARK = "bevel-tui-tag"
+
+
+@dataclass(frozen=True, slots=True)
+class ApplyingProgram:
+    """The program that applies a release, and the object from which it does so: an Application or a HelmRelease. `source`
+    is empty if it is not known."""
+
+    program: str
+    source: str = ""
+
+
+def program_of(obj: Object) -> ApplyingProgram | None:
+    """Return the GitOps program that applies an object, by its marks. None for objects of Helm, kubectl and others."""
+    labels = get_labels(obj)
+    if TRACKING in get_annotations(obj):
+        return ApplyingProgram(MANAGER, application_of(obj))
+    for label in (FLUX_NAME, _KUSTOMIZATION):
+        if label in labels:
+            return ApplyingProgram(FLUX, str(labels[label]))
+    return None
+
+
+def release_of(obj: Object) -> tuple[str, str] | None:
+    """Return the namespace and name of the Helm release that an object belongs to."""
+    annotations = get_annotations(obj)
+    return (str(annotations.get(_HELM_NAMESPACE)), str(annotations[_HELM])) if _HELM in annotations else None
+
+
+def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgram | None:
+    """Return the program that applies a release. None if no object exists, or if it is an ordinary release of Helm.
+
+    `recorded` means that Helm's record is a Secret in the release's namespace. Without one, a running workload that
+    Helm installed belongs to a program that keeps its records in another place.
+    """
+    unknown = None
+    for obj in apply_to_each(get, (item.ref for item in step.expects if not item.hook)):
+        if obj is None:
+            continue
+        if (program := program_of(obj)) is not None:
+            return program
+        if not recorded and (release_of(obj) is None or obj["kind"] in WORKLOADS):
+            unknown = unknown or ApplyingProgram("another program")
+    return unknown
+
+
+def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, purge: bool) -> tuple[str, ...]:
+    """One sentence for each program whose releases a removal leaves alone, with the way to remove them there.
+
+    Hooks of Bevel's charts delete keys and genesis with a release. Without `purge`, the way therefore begins with the
+    settings that prevent this.
+    """
+    by_program: dict[str, list[tuple[ReleaseStep, ApplyingProgram]]] = {}
+    for step, applied in found:
+        by_program.setdefault(applied.program, []).append((step, applied))
+    sentences = []
+    for program, releases in by_program.items():
+        places = ", ".join(dict.fromkeys(f"{step.cluster}/{step.namespace}" for step, _ in releases))
+        count = f"{len(releases)} release{'s' if len(releases) > 1 else ''}"
+        sentences.append(
+            f"{program[0].upper()}{program[1:]} applies {count} in {places}. "
+            f"bevel-tui does not remove such releases. {_removal_steps(program, releases, purge)}"
+        )
+    return tuple(sentences)
+
+
+def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
+    """Return the steps that remove the releases of a program."""
+    sources = sorted({applied.source for _, applied in releases if applied.source})
+    values = sorted({path for step, _ in releases for path in deleting_values(step.values)})
+    switch = f"set {', '.join(values)} to false in their values" if values else "disable their pre-delete hooks"
+    if program == FLUX:
+        first = (
+            ""
+            if purge
+            else (
+                "To keep the keys and genesis, first set spec.uninstall.disableHooks to true in their HelmReleases, and wait until "
+                "Flux has applied the change. Then remove "
+            )
+        )
+        return f"{first or 'Remove '}their HelmReleases from the Git repository: {', '.join(sources)}"
+    first = (
+        ""
+        if purge
+        else f"To keep the keys and genesis, first {switch}, and wait until {program} has applied the change. "
+    )
+    if not sources:
+        return f"{first}{'Remove' if purge else 'Then remove'} the releases with that program."
+    names = " ".join(map(quoted, sources))
+    return (
+        f"{first}{'Remove' if purge else 'Then remove'} their Applications from the Git repository, or run: "
+        f"argocd app delete {names}"
+    )
+
+
+def deleting_values(values: Mapping[str, Any], path: str = "") -> Iterator[str]:
+    """Yield the dotted paths of the values that let a chart delete keys, certificates or genesis with its release."""
+    for key, value in values.items():
+        place = f"{path}{key}"
+        if re.fullmatch(r"remove\w+OnDelete", str(key)):
+            yield f"{place}.enabled" if isinstance(value, Mapping) else place
+        elif isinstance(value, Mapping):
+            yield from deleting_values(value, f"{place}.")
+
+
+def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dict[str, str]:
+    """The image tags that run, by the dotted path of the value that sets each. Paths that set no tag are left out."""
+    tags: dict[str, str] = {}
+    for path in paths:
+        if not path.endswith(".tag"):
+            continue
+        for manifest in manifests(replace(step, values=merge_values(step.values, nest_value(path, _MARK)))):
+            pod = get_pod_spec(manifest)
+            marked = {c["name"] for c in pod.get("containers") or () if str(c["image"]).endswith(f":{_MARK}")}
+            if not marked or path in tags:
+                continue
+            meta = manifest["metadata"]
+            live = get(ObjectRef(manifest["apiVersion"], manifest["kind"], meta["name"], step.namespace))
+            containers = live["spec"]["template"]["spec"]["containers"] if live else ()
+            for container in containers:
+                if container["name"] in marked:
+                    tags[path] = str(container["image"]).rpartition(":")[2]
+    return tags

@@ -1,0 +1,108 @@
+"""Whether an installed release is as the preset wants it, and which corrections it lacks.
+
+These are two questions. The first is asked without the corrections that the release lacks, so that a later version of
+bevel-tui changes nothing for an unchanged preset.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.former_repository import find_installed_form
+from bevel_tui.operations.deploy.decide.questions import (
+    PatchedDigest,
+    UncorrectedChart,
+)
+from bevel_tui.operations.deploy.decide.recorded_values import find_difference, has_unfinished_job
+from bevel_tui.operations.deploy.decide.release_digests import expected_digest, release_digest
+from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections, takes_corrections
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.records.located_chart import Located
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import Correction, ReleaseStep
+
+#: for a change of a patch or a script that no revision describes
+REVISED_CHART = Correction("revised-chart", "This version of bevel-tui has other templates or scripts for the release.")
+
+
+@dataclass(frozen=True, slots=True)
+class Comparison:
+    """`digest` is the one that the release should have; None if it is not deployed, or if its files do not exist yet.
+
+    `uncorrected` and its chart `located` are the planned release without the `corrections`. `defect` is the reason to
+    upgrade an `EarlierForm`.
+    """
+
+    uncorrected: ReleaseStep
+    located: Located
+    digest: str | None = None
+    defect: str = ""
+    corrections: tuple[Correction, ...] = ()
+
+
+def compare_release(
+    proposal: Proposal,
+    cluster: ClusterView,
+    step: ReleaseStep,
+    records: tuple[Record, ...],
+    located: Located,
+    files: Mapping[str, bytes] | None,
+) -> Comparison:
+    """Compare the release's newest record with the plan. `files` are its followed files. Raises BevelError."""
+    installed = next((record for record in reversed(records) if record.status == "deployed"), None)
+    if installed is None:
+        return Comparison(step, located)
+    corrections = list_missing_corrections(step, installed.revisions)
+    if installed is not records[-1]:
+        return Comparison(step, located, corrections=corrections)
+    uncorrected = take_back_corrections(step, installed.revisions)
+    if uncorrected is not step:
+        located = proposal.running.answer(UncorrectedChart(step.id, uncorrected))
+    if files is None:
+        digest = installed.digest if _is_permanent(proposal, step, installed) else None
+        return Comparison(uncorrected, located, digest, corrections=corrections)
+    digest, defect = _find_expected_digest(proposal, cluster, uncorrected, installed, located, files)
+    if digest == installed.digest and not corrections and _is_revised(proposal, uncorrected, installed, located, files):
+        corrections = (REVISED_CHART,)
+    return Comparison(uncorrected, located, digest, defect, corrections)
+
+
+def _find_expected_digest(
+    proposal: Proposal,
+    cluster: ClusterView,
+    step: ReleaseStep,
+    installed: Record,
+    located: Located,
+    files: Mapping[str, bytes],
+) -> tuple[str, str]:
+    digest, defect = expected_digest(step, located.digest, files, installed.digest)
+    if installed.digest is None or installed.digest == digest:
+        return digest, defect
+    difference = find_difference(proposal, cluster, step, installed, files)
+    if difference == "policy" and has_unfinished_job(cluster, step):
+        return digest, ""
+    if difference != "other" or _is_permanent(proposal, step, installed):
+        return installed.digest, ""
+    if not defect and (form := find_installed_form(proposal, cluster, step, installed, located, files)):
+        return (digest, form.correction) if form.correction else (installed.digest, "")
+    return digest, defect
+
+
+def _is_permanent(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
+    """Whether a release is never upgraded after its Job has run, regardless of the plan."""
+    return step.once and installed.network == proposal.shared.owner(step, proposal.plan.network_name)
+
+
+def _is_revised(
+    proposal: Proposal, step: ReleaseStep, installed: Record, located: Located, files: Mapping[str, bytes]
+) -> bool:
+    """Whether a release that the preset does not change would get another chart."""
+    if not takes_corrections(step):
+        return False
+    if step.origin == "own":
+        return release_digest(step, located.digest, files) != installed.digest
+    return installed.patched_digest is not None and installed.patched_digest != proposal.running.answer(
+        PatchedDigest(step.id, step)
+    )

@@ -1,0 +1,55 @@
+"""Replace the pods of a release when the Secret with their variables changes. A container reads them only at its start.
+
+The release's record and its pods get a stamp of the Secret. So the change is an ordinary upgrade, in turn with other
+nodes, and a run that stops after the Secret leaves it to the next one. The stamp is a hash with the Secret's uid, so
+somebody who can only read pods cannot test guesses against it.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.questions import (
+    GivenSecrets,
+)
+from bevel_tui.operations.deploy.decide.release_digests import LENGTH
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
+from bevel_tui.records.labels import is_ours
+from bevel_tui.records.objects import Object, get_metadata
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ReleaseStep, SecretStep
+
+STAMP_VARIABLE = "BEVEL_TUI_ENV_STAMP"
+
+
+def stamp_secret(secret: Object) -> str:
+    """Return a text that changes with the content of a Secret."""
+    text = json.dumps([get_metadata(secret).get("uid"), secret.get("data")], sort_keys=True)
+    return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
+
+
+def has_old_secrets(proposal: Proposal, cluster: ClusterView, step: ReleaseStep, installed: Record) -> bool:
+    """Whether a release was installed with other secret variables than its Secret has, or will have in this run."""
+    if step.env_secret is None:
+        return False
+    secret = cluster.get(step.env_secret)
+    if secret is None:
+        return True
+    for source in (other for other in proposal.plan.steps if isinstance(other, SecretStep) and other.id in step.needs):
+        if source.name == step.env_secret.name and is_ours(secret):
+            secret = {**secret, "data": proposal.running.answer(GivenSecrets()).data(source)}
+    return stamp_secret(secret) != installed.env_stamp
+
+
+def add_stamp(values: Mapping[str, Any], secret_name: str, stamp: str) -> dict[str, Any]:
+    """Return the values of a release with the stamp in each container that reads the Secret."""
+    variables = dict(read_policy(values)["variables"])
+    for container, own in variables.items():
+        if any(one.get("valueFrom", {}).get("secretKeyRef", {}).get("name") == secret_name for one in own):
+            variables[container] = [*own, {"name": STAMP_VARIABLE, "value": stamp}]
+    return extend_policy(values, variables=variables)

@@ -1,0 +1,128 @@
+"""Removal of a domain's DNS records before its gateway is removed.
+
+A record that remains is a risk: the next owner of the address could respond under the network's names. In mode rfc2136,
+bevel-tui removes its records itself. In mode external-dns, it removes the names from the gateway's Service, and
+external-dns deletes the records. The step then waits until authoritative servers confirm this, because the controller
+may be removed next.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.secret_references import Secrets
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.dns import external_dns
+from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.removals import find_gateway
+from bevel_tui.reachability.dns.updates import UpdateError
+from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
+
+#: seconds to wait for external-dns, which reconciles every minute (``interval`` in its chart); some providers are slow
+PATIENCE = 180.0
+#: seconds to wait instead if no authoritative server can be queried from this machine
+BLIND = 75.0
+#: seconds between two queries
+ROUND = 3.0
+
+
+async def has_dns_records(reach: Reach, step: DnsStep, gateway: AddressStep | None, access: ConnectedCluster) -> bool:
+    """Whether there are records to remove. If the name server cannot be queried, returns True. Raises ApiError."""
+    if step.update is None:
+        if gateway is None:
+            return False
+        service = await access.client.get(gateway.annotated_service)
+        if service is not None and gateway.names_service is not None:  # only the Gateway has the addresses
+            service = await read_gateway_service(access.client.get, gateway)
+        if service is None:
+            return False
+        announced = len(external_dns.find_missing_names(step, service)) < len(external_dns.names_of(step))
+        return announced or await reach.leads(access, step, balancer_addresses(service)) is True
+    try:
+        return await reach.published(access, step)
+    except UpdateError:
+        return True
+
+
+async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, cancel: Cancellation) -> Result:
+    """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
+    gateway = find_gateway(run.proposal, step.cluster)
+    service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
+    gateway_addresses = balancer_addresses(service) if service is not None else ()
+    if step.update is None:
+        ref = gateway.annotated_service if gateway is not None else None
+        return await _remove_by_external_dns(run, step, access, ref, gateway_addresses, cancel)
+    secrets = Secrets.resolve([step])
+    run.emit.hide(secrets.values())
+    reach = run.backends.reach(run.network, run.options)
+    try:
+        dns_change = await reach.withdraw(access, step, gateway_addresses, secrets.value(step.update.key))
+    except UpdateError as error:
+        remedy = f"{error.problem.remedy} Otherwise, remove the records manually, set `dns` to `manual`, and run the same command again."
+        return Result("failed", str(error), remedy)
+    if dns_change.outcome == "removed":
+        run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {dns_change.words}"))
+        return Result("ok")
+    return Result("unchanged", f"left alone: {dns_change.words}")
+
+
+async def _remove_by_external_dns(
+    run: Run,
+    step: DnsStep,
+    access: ConnectedCluster,
+    ref: ObjectRef | None,
+    gateway_addresses: tuple[str, ...],
+    cancel: Cancellation,
+) -> Result:
+    """Remove the names from the Service, and wait until external-dns has deleted the records. Report remaining records."""
+    reach = run.backends.reach(run.network, run.options)
+    has_changed, obstacle = False, None
+    try:
+        has_changed = ref is not None and await external_dns.unannounce(access, step, ref)
+        obstacle = await external_dns.find_obstacle(access, step.domain, ref)
+    except ApiError as error:
+        if error.status != 403 or ref is None:
+            raise
+        obstacle = f"its name remains on Service {ref.namespace}/{ref.name}, which you do not have permission to change"
+    loop = asyncio.get_running_loop()
+    began = loop.time()
+    waited = False
+    while True:
+        still_resolves = await reach.leads(access, step, gateway_addresses) if gateway_addresses else False
+        if still_resolves is False:
+            if waited:
+                run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: *.{step.domain} is gone"))
+            return Result("ok" if has_changed or waited else "unchanged")
+        spent = loop.time() - began
+        if obstacle is None and spent >= (BLIND if still_resolves is None else PATIENCE):
+            obstacle = (
+                "this machine cannot reach an authoritative server to confirm its deletion"
+                if still_resolves is None
+                else f"external-dns did not remove it within {PATIENCE:.0f} s"
+            )
+        if obstacle is not None:
+            return _report_remaining(run, step, gateway_addresses, obstacle, changed=has_changed)
+        if not waited:
+            waited = True
+            awaited_change = f"external-dns to remove the records for {step.domain}"
+            run.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(awaited_change,)))
+        if await cancel.pause(0.2 if access.simulation is not None else ROUND):
+            return Result("cancelled", f"stopped while external-dns was removing the records for {step.domain}")
+
+
+def _report_remaining(
+    run: Run, step: DnsStep, gateway_addresses: tuple[str, ...], reason: str, *, changed: bool
+) -> Result:
+    text = (
+        f"DNS: *.{step.domain} may still resolve to {' '.join(gateway_addresses)}, the gateway that is being removed: {reason}. Remove the record and "
+        "its TXT records manually."
+    )
+    run.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
+    return Result("ok" if changed else "unchanged", f"the records for {step.domain} may still exist: {reason}")

@@ -1,0 +1,282 @@
+"""DNS step: shows the records to create and continues when the names resolve to the gateway."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+from collections.abc import AsyncIterator, Iterable
+from dataclasses import replace
+
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.operations.deploy.dns import external_dns, gateway_move
+from bevel_tui.operations.deploy.dns.addresses import gateway_of
+from bevel_tui.operations.deploy.dns.wait_cluster_dns import query_early
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
+from bevel_tui.reachability.dns.checks import ONLY_INSIDE, ONLY_INSIDE_REMEDY
+from bevel_tui.reachability.dns.updates import UpdateError
+from bevel_tui.reachability.dns.wait import GateState
+from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import Code
+from bevel_tui.records.events import DnsReady, DnsWaiting, Notice, StepWaiting
+from bevel_tui.records.steps import AddressStep, DnsStep, Step
+from bevel_tui.records.text import address_names
+
+#: seconds until an update is sent again to a server that did not accept it
+AGAIN = 5.0
+#: seconds until names that contain an address must resolve; there is no record that somebody could still create
+ADDRESS_NAMES_PATIENCE = 60.0
+#: seconds between two examinations of external-dns while the records are missing, at first and at most
+FIRST_LOOK, LONGEST_LOOK = 2.0, 20.0
+#: request ids and local ports, which differ each time that an error recurs
+_NUMBERED_WORD = re.compile(r"\S*\d\S*")
+
+
+async def perform(ctx: RunContext, step: DnsStep) -> Result:
+    """Wait until the names resolve to the gateway's addresses, or the run stops."""
+    addresses = ctx.dns.gateway_addresses.get(step.address_step, ())
+    if has_address_names(ctx, step):
+        return await _check_address_names(ctx, step, addresses)
+    if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
+        text = f"No DNS record can lead to cluster {step.cluster}: {reason}."
+        return Result("failed", text, UNPUBLISHABLE_REMEDY, code=str(Code.GATEWAY_ADDRESS))
+    former = await gateway_move.find_former_gateway(ctx, step)
+    if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):
+        return stopped
+    written = False
+    if step.update is not None:
+        refused = await _write_records(ctx, step, addresses)
+        if refused is not None and refused.outcome != "ok":
+            return refused
+        written = refused is not None
+    if step.mode == "external-dns":
+        written = await _annotate_service(ctx, step)
+        if former is not None:
+            ctx.effects.created.discard(step.id)  # a rollback would delete the records
+        if former is not None and former.annotated_service != gateway_of(ctx.plan, step).annotated_service:
+            await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
+    wait = _RecordWait(ctx, step)
+    try:
+        state = await ctx.cancel.unless_stopped(wait.until_ready(addresses))
+    except asyncio.CancelledError:
+        if not ctx.cancel.expired:
+            raise
+        state = None
+    if state is None:
+        return wait.explain_stop()
+    await _report_ready(ctx, step, state)
+    if former is not None:
+        return await gateway_move.wait_for_caches(ctx, step)
+    return Result("ok" if wait.waiting_for or written else "unchanged")
+
+
+class _RecordWait:
+    """The wait for a domain's records. It reports the answers of the name servers, and what hinders external-dns."""
+
+    def __init__(self, ctx: RunContext, step: DnsStep) -> None:
+        self._ctx, self._step = ctx, step
+        #: the reasons that were reported last; empty if the records existed at once
+        self.waiting_for: tuple[str, ...] = ()
+        self._obstacle: CheckResult | None = None
+        self._warnings: set[str] = set()
+
+    async def until_ready(self, addresses: tuple[str, ...]) -> GateState:
+        """Return the state in which the names lead to these addresses."""
+        states = self._ctx.tools.reach.gate(self._ctx.access(self._step), self._step, addresses)
+        async with contextlib.aclosing(states):
+            return await self._follow(states)
+
+    async def _follow(self, states: AsyncIterator[GateState]) -> GateState:
+        state = await anext(states)
+        while not state.ready:
+            self._report_records(state)
+            await self._report_obstacle(state)
+            next_state = asyncio.ensure_future(anext(states))
+            try:
+                # the answers of the name servers stay the same when external-dns begins to fail
+                pause = FIRST_LOOK
+                while not (await asyncio.wait({next_state}, timeout=pause))[0]:
+                    await self._report_obstacle(state)
+                    pause = min(pause * 1.5, LONGEST_LOOK)
+                state = next_state.result()
+            finally:
+                next_state.cancel()
+                await asyncio.gather(next_state, return_exceptions=True)
+        return state
+
+    def explain_stop(self) -> Result:
+        """Return the result of a wait that the user or the run's time limit has ended."""
+        if not self._ctx.cancel.expired:
+            return Result("cancelled", f"stopped while waiting for the DNS records for {self._step.domain}")
+        awaited = "; ".join(self.waiting_for) or f"the DNS records for {self._step.domain}"
+        remedy = self._obstacle.remedy if self._obstacle is not None else None
+        return Result("timed-out", f"the run reached its time limit while waiting for {awaited}", remedy)
+
+    def _report_records(self, state: GateState) -> None:
+        ctx, step = self._ctx, self._step
+        ctx.emit(
+            DnsWaiting(
+                step=step.id,
+                cluster=step.cluster,
+                domain=step.domain,
+                records=tuple(state.records),
+                zone_lines=tuple(state.zone_lines),
+                servers=dict(state.servers),
+                mode=step.mode,
+                zone=state.zone,
+                service=service_of(ctx.plan.steps, step)
+                if gateway_of(ctx.plan, step).service.kind == "Service"
+                else None,
+                changes=state.changes,
+                context=ctx.access(step).context,
+            )
+        )
+
+    async def _report_obstacle(self, state: GateState) -> None:
+        ctx, step = self._ctx, self._step
+        obstacle = self._obstacle = await _find_obstacle(ctx, step)
+        if obstacle is not None and (warning := _NUMBERED_WORD.sub("", obstacle.summary)) not in self._warnings:
+            self._warnings.add(warning)
+            text = f"DNS: {obstacle.summary}. {obstacle.remedy or ''}".strip()
+            ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
+        waiting_for = (state.waiting_for, *([obstacle.summary] if obstacle is not None else []))
+        if waiting_for != self.waiting_for:
+            self.waiting_for = waiting_for
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
+
+
+async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> None:
+    """Report that the names lead to the gateway, and let the cluster's DNS learn them before pods need them."""
+    ctx.emit(
+        DnsReady(
+            step=step.id,
+            cluster=step.cluster,
+            domain=step.domain,
+            addresses=tuple(state.addresses),
+            behind=dict(state.behind),
+        )
+    )
+    if state.is_only_inside:
+        text = f"Pods in cluster {step.cluster} resolve the names in {step.domain}, but this machine does not. {ONLY_INSIDE_REMEDY}"
+        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=ONLY_INSIDE))
+    with contextlib.suppress(ApiError):
+        await ctx.cancel.unless_stopped(query_early(ctx, step.cluster))
+
+
+def has_address_names(ctx: RunContext, step: DnsStep) -> bool:
+    """Whether the names of a domain contain the gateway's address, and the preset does not say that no run waits for names."""
+    cluster = ctx.network.cluster(step.cluster)
+    return ctx.network.has_address_names(cluster) and (cluster.dns or ctx.network.dns.mode) != "skip"
+
+
+async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
+    """Check that the names contain the gateway's present address, and that they resolve."""
+    address = str(address_names.read_address(step.domain))
+    if address not in addresses and all(map(is_ip, addresses)):
+        return Result(
+            "failed",
+            f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
+            f"address {' '.join(addresses)}. Nodes in other clusters cannot reach it by these names.",
+            address_names.advise_address(address, str(service_of(ctx.plan.steps, step))),
+            code=str(Code.GATEWAY_ADDRESS),
+        )
+    states = ctx.tools.reach.gate(ctx.access(step), replace(step, mode="manual"), (address,))
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + ADDRESS_NAMES_PATIENCE
+    problem = f"the name servers for {step.domain} to respond"
+    while (seconds_left := deadline - loop.time()) > 0:
+        ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(problem,)))
+        state = await ctx.cancel.unless_stopped(anext(states), within=seconds_left)
+        if ctx.cancel.stopping.is_set():
+            return Result("cancelled", f"stopped while waiting for the {step.domain} name servers")
+        if state is None:
+            break
+        if state.ready:
+            await _report_ready(ctx, step, state)
+            return Result("unchanged")
+        if state.elsewhere and address not in state.elsewhere:
+            return Result(
+                "failed",
+                f"The name servers for {step.domain} answer with {' '.join(state.elsewhere)} instead of {address}.",
+                address_names.advise_blocked_address(step.domain, str(service_of(ctx.plan.steps, step))),
+                code=str(Code.GATEWAY_ADDRESS),
+            )
+        problem = state.waiting_for
+    return Result(
+        "failed",
+        f"Names in {step.domain} do not resolve to {address}: {problem}",
+        address_names.advise_resolution(step.domain),
+        code=str(Code.GATEWAY_ADDRESS),
+    )
+
+
+async def _find_obstacle(ctx: RunContext, step: DnsStep) -> CheckResult | None:
+    """Return the problem that prevents external-dns from creating the records. None if there is none, or it is unknown."""
+    if step.mode != "external-dns" or not step.domain:
+        return None
+    with contextlib.suppress(ApiError):
+        result = await ctx.tools.reach.makes_records(ctx.access(step), step, gateway_of(ctx.plan, step))
+        return result if result.status in {"failed", "warning"} else None
+    return None
+
+
+async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result | None:
+    """Write the records to the zone.
+
+    Returns an ok result if the zone was changed, None if it was already correct, else the reason for the failure. An
+    update to a server that does not respond is repeated until the step's timeout.
+    """
+    update = step.update
+    if update is None:
+        return None
+    secret = ctx.tools.secrets.value(update.key)
+    friends = frozenset(n.network for n in ctx.shared.neighbours.get(step.cluster, ()))
+    while not ctx.cancel.stopping.is_set():
+        try:
+            zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, friends)
+        except UpdateError as error:
+            if error.problem.is_final:
+                return Result("failed", str(error), error.problem.remedy)
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(error.problem.cause,)))
+            await ctx.cancel.pause(AGAIN)
+            continue
+        if zone_change.outcome in ("unchanged", "found"):
+            return None
+        ctx.effects.changed.add(step.id)
+        if zone_change.outcome == "created":
+            ctx.effects.created.add(step.id)
+        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {zone_change.words}"))
+        return Result("ok")
+    return Result("cancelled", f"stopped while writing the DNS records for {step.domain}")
+
+
+async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
+    """Add the domain to the annotation on the gateway's Service for external-dns, if it is missing. Raises ApiError.
+
+    It is missing on a gateway that existed before, and after an interrupted removal.
+    """
+    gateway = gateway_of(ctx.plan, step)
+    service = gateway.annotated_service
+    targets = choose_addresses(ctx.dns.gateway_addresses.get(gateway.id, ())) if gateway.names_service else ()
+    is_changed = await external_dns.announce(ctx.access(step), step, service, targets)
+    if is_changed:
+        ctx.effects.changed.add(step.id)
+        service_name = f"{service.namespace}/{service.name}"
+        text = f"DNS: {service_name} is annotated with {', '.join(external_dns.names_of(step))} for external-dns"
+        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+    # `created` makes a rollback remove the names first, while external-dns still runs and can delete the records
+    if is_changed or {gateway_ready_id(step.cluster), external_dns_id(step.cluster)} & ctx.effects.created:
+        ctx.effects.created.add(step.id)
+    return is_changed
+
+
+def service_of(steps: Iterable[Step], step: DnsStep) -> str | None:
+    """Return the gateway's Service for a domain, as ``namespace/name``."""
+    for other_step in steps:
+        if isinstance(other_step, AddressStep) and other_step.id == step.address_step:
+            return f"{other_step.service.namespace}/{other_step.service.name}"
+    return None

@@ -1,0 +1,72 @@
+"""The Secret with the credentials of external-dns, checked before the first change.
+
+The user creates it: no release does, and no backup contains it. Without it, the pod of external-dns does not start.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bevel_tui.gateways import external_dns
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.platforms.common.step_ids import external_dns_id
+from bevel_tui.reachability.dns.external_dns import find_controllers
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import kubectl, use_kubeconfig
+
+
+@dataclass(frozen=True, slots=True)
+class MissingCredentials:
+    """The release of external-dns (`step`) lacks `key` of its Secret. `command` creates it from a file of that name."""
+
+    step: str
+    cause: str
+    key: str
+    command: str
+
+
+async def find(ctx: RunContext) -> list[MissingCredentials]:
+    """Return the missing credentials of each external-dns that has to start. Raises BevelError if a cluster does not respond."""
+    missing = []
+    for step in ctx.plan.steps:
+        decision = ctx.decisions.get(step.id)
+        if not isinstance(step, ReleaseStep) or step.id != external_dns_id(step.cluster) or decision is None:
+            continue
+        if decision.action == "refuse" or (decision.ready and not decision.changes):
+            continue
+        (controller,) = find_controllers([obj for obj in external_dns.manifests(step) if obj["kind"] == "Deployment"])
+        for name in controller.secrets:
+            missing += await _check_secret(ctx, step, name, controller.key_of(name))
+    return missing
+
+
+async def _check_secret(ctx: RunContext, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
+    access, namespace = ctx.access(step), str(step.namespace)
+    secret = await ctx.evaluate(lambda now: now.running.get(step.cluster, ObjectRef("v1", "Secret", name, namespace)))
+    if secret is not None and (secret.get("data") or {}).get(key):
+        return []
+    command = advise_credentials(access.context, namespace, name, key, exists=secret is not None)
+    if await ctx.evaluate(lambda now: now.running.namespace(step.cluster, namespace).manifest) is None:
+        command = f"{kubectl(access.context)} create namespace {namespace} && {command}"
+    problem = "does not exist" if secret is None else f"has no key {key}"
+    cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"
+    return [MissingCredentials(step.id, cause, key, use_kubeconfig(command, str(access.kubeconfig or "")))]
+
+
+def advise(missing: list[MissingCredentials]) -> str:
+    """Return the remedy for credentials of one provider."""
+    commands = " && ".join(credentials.command for credentials in missing)
+    return f"Write the credentials to a file named {missing[0].key}. Deploy again after this command: {commands}"
+
+
+async def refuse(ctx: RunContext) -> None:
+    """Raise BevelError(SECRET_UNSET) if an external-dns could not start."""
+    if missing := await find(ctx):
+        raise BevelError(
+            Code.SECRET_UNSET,
+            "external-dns has no credentials (dns.external_dns.credentials). Nothing was changed.",
+            details=tuple(credentials.cause for credentials in missing),
+            remedy=advise(missing),
+        )

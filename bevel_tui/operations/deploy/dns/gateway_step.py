@@ -1,0 +1,133 @@
+"""Gateway step: waits until a gateway's Service has an address and opens the ports of the plan."""
+
+from __future__ import annotations
+
+import json
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_service import convert_to_service, read_gateway_service
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.local_networks import find_by_context
+from bevel_tui.network.rules.load_balancers import describe_ended_tls
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, skip_for
+from bevel_tui.records.events import AddressKnown, Notice, StepWaiting
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import Object, get_annotations, get_spec
+from bevel_tui.records.steps import AddressStep
+from bevel_tui.records.text.shell import kubectl, quoted
+
+#: seconds until a port that is missing on a Service with an address counts as an error
+PORT_PATIENCE = 30.0
+
+
+async def perform(ctx: RunContext, step: AddressStep) -> Result:
+    """Read the Service once, and watch it if it is not ready. Raises ApiError."""
+    client = ctx.access(step).client
+    service = await read_gateway_service(client.get, step)
+    if service is not None and balancer_addresses(service) and not _find_missing_ports(step, service):
+        return _record_addresses(ctx, step, service, "unchanged")
+    board = ctx.tools.watcher.board(step.cluster, client, step.service.namespace)
+    kind = step.service.kind
+    await board.follow((kind, "Event"))
+    reported: tuple[str, ...] = ()
+    seconds_left = PORT_PATIENCE
+    while not ctx.cancel.stopping.is_set():
+        # the step starts before the gateway's pods are ready, so it must also end with a gateway that fails
+        failed_need = next((need for need in step.needs if _has_failed(ctx, need)), None)
+        if failed_need is not None:
+            return skip_for(failed_need)
+        if kind in board.errors:
+            raise board.errors[kind]
+        stamp = board.stamp
+        service = convert_to_service(board.get(kind, step.service.name))
+        missing = _find_missing_ports(step, service) if service is not None else ()
+        if service is not None and balancer_addresses(service) and not missing:
+            return _record_addresses(ctx, step, service, "ok")
+        if service is not None and not balancer_addresses(service):
+            await assign_local_address(ctx.access(step), service)
+        waiting = (_describe_wait(step, service, missing),)
+        if waiting != reported:
+            reported = waiting
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting))
+        if service is not None and balancer_addresses(service) and missing:
+            if seconds_left <= 0:
+                return Result(
+                    "failed",
+                    f"{step.title} does not expose "
+                    f"{'ports' if len(missing) > 1 else 'port'} {', '.join(map(str, missing))}.",
+                    _advise_ports(ctx.access(step).context, step, missing),
+                )
+            seconds_left -= 1.0
+        await board.changed(stamp, 1.0)
+    return Result("cancelled", "stopped while waiting for an address")
+
+
+async def assign_local_address(access: ConnectedCluster, service: Object) -> None:
+    """A local cluster has no load balancer. kube-proxy forwards what arrives for an address in the status, so the node's is enough."""
+    local = find_by_context(access.context)
+    if local is None or get_spec(service).get("type") != "LoadBalancer":
+        return
+    address = local.clusters[access.context.rpartition(".")[2]].address
+    try:
+        await access.client.replace(
+            {**service, "status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, subresource="status"
+        )
+    except ApiError as error:
+        if error.status != 409:  # the watch brings the newer Service
+            raise
+
+
+def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> str:
+    if step.service.kind == "Gateway":
+        return "Ask the Gateway's owner for a listener on each of these ports (docs/reference/gateways.md)."
+    additions = [
+        {"op": "add", "path": "/spec/ports/-", "value": {"name": f"tcp-{port}", "port": port}} for port in missing
+    ]
+    patch = quoted(json.dumps(additions, separators=(",", ":")))
+    return (
+        "Open the missing ports in any firewalls, and add them to the gateway's own configuration. Or add them to the Service: "
+        f"{kubectl(context, step.service.namespace)} patch service {step.service.name} --type json --patch {patch}"
+    )
+
+
+def _has_failed(ctx: RunContext, step: str) -> bool:
+    result = ctx.progress.results.get(step)
+    return result is not None and result.outcome not in DONE
+
+
+def _find_missing_ports(step: AddressStep, service: Object) -> tuple[int, ...]:
+    service_ports = {int(port.get("port") or 0) for port in get_spec(service).get("ports") or ()}
+    return tuple(port for port in step.ports if port not in service_ports)
+
+
+def _describe_wait(step: AddressStep, service: Object | None, missing: tuple[int, ...]) -> str:
+    name = step.title
+    if service is None:
+        return f"{name} to appear"
+    if not balancer_addresses(service):
+        source = (
+            "its controller, or from existing_gateway.address"
+            if step.service.kind == "Gateway"
+            else "the cluster's load balancer"
+        )
+        return f"an address for {name} from {source}"
+    return f"ports {', '.join(map(str, missing))} on {name}"
+
+
+def _record_addresses(ctx: RunContext, step: AddressStep, service: Object, outcome: str) -> Result:
+    gateway_addresses = balancer_addresses(service)
+    ctx.dns.gateway_addresses[step.id] = gateway_addresses
+    # the rules of presets do not see the annotations of an existing gateway
+    if text := describe_ended_tls(get_annotations(service)):
+        name = step.title
+        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=f"{name}: {text}"))
+    ctx.emit(
+        AddressKnown(
+            step=step.id,
+            cluster=step.cluster,
+            service=f"{step.service.namespace}/{step.service.name}",
+            addresses=gateway_addresses,
+        )
+    )
+    return Result("unchanged" if outcome == "unchanged" else "ok")

@@ -1,0 +1,63 @@
+"""The clusters' part of `bevel-tui doctor`: whether they would permit and admit the deployment of a network."""
+
+from __future__ import annotations
+
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.admission.review import find_obstacles
+from bevel_tui.operations.deploy.permission_review import review_permissions
+from bevel_tui.operations.deploy.prepare import compare_deployment
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.survey import Answer
+
+_TOPIC = "clusters"
+
+
+async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
+    """Return the answers about permissions, policies, quotas and volumes. Changes nothing, and never raises BevelError.
+
+    A cluster that cannot be asked is a warning, because the machine may be prepared before the clusters exist.
+    """
+    try:
+        async with compare_deployment(network, options) as ctx:
+            return await _examine_run(ctx)
+    except BevelError as error:
+        summary = " ".join((error.message, *error.details))
+        if error.code is Code.ACCESS_DENIED:
+            return [Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)]
+        return [
+            Answer(
+                topic=_TOPIC,
+                subject="admission",
+                status="warning",
+                summary=f"not tried: {summary}",
+                remedy=error.remedy,
+            )
+        ]
+
+
+async def _examine_run(ctx: RunContext) -> list[Answer]:
+    answers = []
+    try:
+        await review_permissions(ctx, ctx.decisions)
+    except BevelError as error:
+        summary = "; ".join(error.details) or error.message
+        answers.append(
+            Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)
+        )
+    obstacles = await find_obstacles(ctx)
+    for obstacle in obstacles:
+        answers.append(
+            Answer(
+                topic=_TOPIC,
+                subject=obstacle.cluster,
+                status="failed" if obstacle.is_certain else "warning",
+                summary=f"{obstacle.problem.cause} [{obstacle.code}]",
+                remedy=obstacle.problem.remedy,
+            )
+        )
+    clear = [name for name in ctx.clusters if all(obstacle.cluster != name for obstacle in obstacles)]
+    return answers + [
+        Answer(topic=_TOPIC, subject=name, status="ok", summary="refuses nothing that was tried") for name in clear
+    ]

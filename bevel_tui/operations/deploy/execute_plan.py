@@ -1,0 +1,124 @@
+"""Run the steps of a deployment's plan in parallel, as far as their needs, slots and decisions allow."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Hashable, Mapping
+
+from bevel_tui.operations.deploy.install.node_turns import order_node_changes
+from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.operations.deploy.run_step import carry_out
+from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.early_start_conditions import collect_waits
+from bevel_tui.plan.ownership import acting_in, run_needs
+from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
+
+#: part of a step that is reached when the step begins
+BEGUN = "begun"
+
+
+async def execute_plan(run: Run, ctx: RunContext) -> None:
+    """Carry out all steps of the plan, then the final checks."""
+    await _order_steps(run, ctx)
+    progress, options = run.progress, run.options
+    tasks = []
+    positions = {name: position for position, name in enumerate(progress.needs)}
+    for step in sorted(run.chosen(), key=lambda step: positions[step.id]):
+        tasks.append(_make_task(ctx, step, progress.needs[step.id], progress.partial_needs.get(step.id, {})))
+    for step in ctx.checks.final_steps:
+        # they compare their results with those of failed checks, so they run after failures too
+        tasks.append(Task(step.id, after=step.needs, budget=options.budget("check")))
+    capacity = {"helm": options.helm_processes}
+    capacity.update({f"helm/{name}": options.helm_per_cluster for name in ctx.clusters})
+
+    async def perform(task: Task, hold: Hold) -> Result:
+        hold.reached(BEGUN)
+        is_retry = progress.attempts[task.id] > 1
+        step = progress.steps[task.id]
+        with contextlib.ExitStack() as permits:
+            for name in ctx.clusters.keys() & acting_in(step):
+                permits.enter_context(run.proposal.permit.use(step.id, ctx.clusters[name].context))
+            return await carry_out(ctx, step, hold, task.budget, again=is_retry)
+
+    try:
+        await execute(
+            tasks,
+            perform,
+            capacity=capacity,
+            cancel=run.cancel,
+            observe=run.observe(),
+            control=run.control,
+            attend=run.attended,
+        )
+    finally:
+        await cancel_early_checks(ctx)
+
+
+async def _order_steps(run: Run, ctx: RunContext) -> None:
+    """Set the needs of every step in this run, and the parts of releases that other steps wait for. Raises ApiError."""
+    needs, partial_needs = needs_and_parts(run.plan.steps)
+    if ctx.schedule.returning is not None:
+        for name, earlier_steps in ctx.schedule.returning.after.items():
+            # these validators may not start together, so each waits for the end of the earlier ones
+            earlier_ids = [step.id for step in earlier_steps if may_change(ctx.decisions[step.id])]
+            needs[name] = tuple(dict.fromkeys((*needs[name], *earlier_ids)))
+            partial_needs[name] = {
+                need: part for need, part in partial_needs.get(name, {}).items() if need not in earlier_ids
+            }
+    ctx.schedule.parts = {need: set() for parts in partial_needs.values() for need in parts}
+    for parts in partial_needs.values():
+        for need, part in parts.items():
+            if isinstance(part, StepNeed):
+                ctx.schedule.parts[need].add(part)
+    ordered_needs = await order_node_changes(run, ctx, needs)
+    run.progress.partial_needs = {
+        name: {need: part for need, part in parts.items() if need in ordered_needs[name]}
+        for name, parts in partial_needs.items()
+    }
+    run.progress.needs = {**ordered_needs, **{step.id: step.needs for step in ctx.checks.final_steps}}
+
+
+def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:
+    """Return the needs of every step in this run, and those for which a part of the other step is sufficient.
+
+    Checks wait for each component separately, so they start with the last releases. For steps of other operators and
+    for handoffs through bundles, only the end is known.
+    """
+    ours = {step.id for step in steps if isinstance(step, ReleaseStep) and step.managed}
+    gateways = {step.id for step in steps if isinstance(step, ReleaseStep) and step.origin != "ledger"}
+    needs, parts = run_needs(steps), dict[str, dict[str, Hashable]]()
+    checks = {step.id for step in steps if isinstance(step, CheckStep)}
+    for name, table in collect_waits(steps).items():
+        if not needs[name]:
+            continue
+        needs[name] = (*needs[name], *(need for need in table if need in ours and need not in needs[name]))
+        parts[name] = {need: wait for need, wait in table.items() if wait is not None and need in ours}
+        if name in checks:
+            parts[name] = {need: BEGUN for need in needs[name] if need in ours - gateways}
+    return needs, parts
+
+
+def _make_task(ctx: RunContext, step: Step, needs: tuple[str, ...], parts: Mapping[str, Hashable]) -> Task:
+    slots: tuple[str, ...] = ()
+    if isinstance(step, ReleaseStep) and step.id in ctx.decisions and may_change(ctx.decisions[step.id]):
+        slots = ("helm", f"helm/{step.cluster}")
+        if step.lane:
+            slots = (*slots, f"lane/{step.cluster}/{step.lane}")
+    after, budget = ctx.schedule.after.get(step.id, ()), _choose_budget(ctx, step, starts_early=bool(parts))
+    return Task(step.id, tuple(need for need in needs if need not in after), slots, budget, after, parts)
+
+
+def _choose_budget(ctx: RunContext, step: Step, *, starts_early: bool) -> float | None:
+    """Return the timeout of a step in seconds; None if only the timeout of the whole run applies."""
+    if not step.managed or (isinstance(step, HandoffStep) and step.crossing == "import"):
+        return None  # another operator may take any time
+    budget = ctx.options.budget(step.kind)
+    if budget is not None and isinstance(step, ReleaseStep):
+        budget += step.waits_up_to
+    if budget is None or not isinstance(step, CheckStep) or not starts_early:
+        return budget
+    release_budget = ctx.options.budget("release")  # the check begins before the last releases have ended
+    return None if release_budget is None else budget + release_budget

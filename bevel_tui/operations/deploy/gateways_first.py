@@ -1,0 +1,139 @@
+"""First phase of a deployment whose host names contain the addresses of the gateways: only the gateways are installed.
+
+The preparation has checked the whole network before. When every gateway has an address, the network is planned again
+with its final names (`decide`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any, cast
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.state import inventory
+from bevel_tui.clusters.survey.providers import describe_missing_balancer
+from bevel_tui.network.save import dump_record
+from bevel_tui.operations.deploy.execute_plan import execute_plan
+from bevel_tui.operations.deploy.run.network_leases import hold_leases
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, skip_for
+from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import AddressStep, Step
+
+
+def refuse_foreign_gateways(run: Run) -> None:
+    """Check that this operator installs every gateway whose address is missing. Raises BevelError(GATEWAY_ADDRESS)."""
+    foreign = [
+        step.cluster
+        for step in run.plan.steps
+        if isinstance(step, AddressStep) and not step.managed and step.cluster in auto_domains.find_undecided(run.plan)
+    ]
+    if foreign:
+        raise BevelError(
+            Code.GATEWAY_ADDRESS,
+            f"Another operator installs the gateway in cluster {', '.join(foreign)}, so its address is unknown here.",
+            remedy="Agree on a domain for each cluster, and set it in every operator's preset: clusters[].domain.",
+        )
+
+
+async def install_gateways(run: Run, ctx: RunContext) -> bool:
+    """Install the gateways whose addresses are missing. Return False if the run cannot continue. Raises BevelError."""
+    whole_plan = run.plan
+    steps = _select_steps(whole_plan.steps, auto_domains.find_undecided(whole_plan))
+    step_ids = {step.id for step in steps}
+    ctx.decisions = {name: decision for name, decision in ctx.decisions.items() if name in step_ids}
+    ctx.checks.final_steps = ()
+    changing_clusters = {ctx.progress.steps[name].cluster for name, d in ctx.decisions.items() if may_change(d)}
+    async with hold_leases(run, ctx.clusters, changing_clusters):
+        await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
+        await gather_all(_advise_load_balancer(ctx, ctx.clusters[name]) for name in sorted(changing_clusters))
+        ctx.plan = run.plan = replace(cast("Any", whole_plan), steps=steps)
+        try:
+            await execute_plan(run, ctx)
+        finally:
+            run.plan = whole_plan
+    if run.cancel.stopping.is_set():
+        skip_rest(run, Result("cancelled", "stopped"))
+        return False
+    failed = next((step.id for step in steps if run.progress.results[step.id].outcome not in DONE), None)
+    if failed is not None:
+        skip_rest(run, skip_for(failed))
+    return failed is None
+
+
+def skip_rest(run: Run, result: Result) -> None:
+    """Give all steps that have not run the same result."""
+    report = run.observe()
+    for name in run.progress.steps:
+        if name not in run.progress.results:
+            report(Task(name), result)
+
+
+async def execute_rest(run: Run, ctx: RunContext) -> None:
+    """Carry out the plan without the steps of the first phase, unless they have to change once more."""
+    finished_ids = {
+        name
+        for name, result in run.progress.results.items()
+        if result.outcome in DONE and (name not in ctx.decisions or not may_change(ctx.decisions[name]))
+    }
+    whole_plan = run.plan
+    steps = tuple(_without_needs(step, finished_ids) for step in whole_plan.steps if step.id not in finished_ids)
+    run.plan = replace(cast("Any", whole_plan), steps=steps) if finished_ids else whole_plan
+    try:
+        await execute_plan(run, ctx)
+    finally:
+        run.plan = whole_plan
+
+
+def _without_needs(step: Step, finished_ids: Collection[str]) -> Step:
+    return replace(
+        step,
+        needs=tuple(need for need in step.needs if need not in finished_ids),
+        waits=tuple(wait for wait in step.waits if wait.step not in finished_ids),
+    )
+
+
+def _select_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[Step, ...]:
+    """Return the steps that give the gateways of these clusters an address."""
+    by_id = {step.id: step for step in steps}
+    needed = [step.id for step in steps if isinstance(step, AddressStep) and step.cluster in clusters]
+    selected: set[str] = set()
+    while needed:
+        name = needed.pop()
+        if name not in selected:
+            selected.add(name)
+            needed += by_id[name].needs
+    return tuple(step for step in steps if step.id in selected)
+
+
+async def _advise_load_balancer(ctx: RunContext, access: ConnectedCluster) -> None:
+    """Notify the user if gateways only get an address from a program that such a cluster does not contain."""
+    if access.simulation is not None:
+        return
+    with suppress(ApiError):  # users of one namespace may not list nodes
+        advice = describe_missing_balancer(await access.client.list("v1", "Node"))
+        if advice is not None:
+            text = f"The deployment waits for the gateway's address. If the gateway has no address yet: {advice}."
+            ctx.emit(Notice(cluster=access.name, text=text))
+
+
+async def _record_network(run: Run, access: ConnectedCluster) -> None:
+    """Write the inventory, in which the undecided domains are ``auto``, unless the cluster has one. Raises BevelError."""
+    name = run.plan.network_name
+    try:
+        if await inventory.read(access.client, name) is None:
+            record = inventory.document(
+                name, dump_record(run.network), run.plan.id, access.name, owed=inventory.TRANSACTION
+            )
+            await inventory.write(access.client, record)
+    except ApiError as error:
+        raise cluster_error(access.client, error) from None

@@ -1,0 +1,254 @@
+"""Creation of a bundle with the public material that other operators wait for. The clusters are only read.
+
+The material must be final. For example, the list of static nodes is complete only when the last node has added itself.
+A handoff is therefore ready when the releases that it needs are deployed and all their objects are ready.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from contextlib import aclosing
+from dataclasses import dataclass, field
+
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
+from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, to_data
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.network.save import dump_record
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.step_actions import inspect_objects
+from bevel_tui.operations.deploy.dns.addresses import find_address
+from bevel_tui.operations.deploy.install.handoff_step import source_object
+from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.steps import (
+    AddressStep,
+    ClusterFact,
+    DnsStep,
+    HandoffStep,
+    KeysStep,
+    NamespaceStep,
+    ObjectRef,
+    ReleaseStep,
+    SecretStep,
+    Step,
+)
+
+
+async def make_bundle(
+    network: Network,
+    plan: PlanLike,
+    receivers: Iterable[str],
+    options: RunOptions | None = None,
+    *,
+    agreed: str = "",
+    past: Past | None = None,
+    parts: Backends | None = None,
+) -> Bundle:
+    """Return a sealed bundle with all material that is ready for these organizations.
+
+    `agreed` is the id of the plan that both operators should have. `past` is the recorded state of the network, for
+    organizations that joined it later. Raises BevelError: USAGE for wrong names, HANDOFF_EMPTY if nothing is ready,
+    STEP_FAILED for private data, and errors of clusters.
+    """
+    receiver_names = _check_receivers(network, receivers)
+    needed_material = _find_needed_material(network, plan, receiver_names)
+    options, parts = options or RunOptions(), parts or Backends()
+    clusters = await connect_all(network, needed_material.clusters, options.kubeconfig, parts.connect)
+    try:
+        ready_material = await _ClusterReader(plan, clusters, parts.reach(network, options)).found(needed_material)
+    except ApiError as error:
+        raise cluster_error(next(iter(clusters.values())).client, error) from None
+    finally:
+        await close_connections(clusters.values())
+    if not ready_material.items and not ready_material.done and not ready_material.addresses:
+        raise BevelError(
+            Code.HANDOFF_EMPTY,
+            f"Nothing is ready for {', '.join(sorted(receiver_names))} yet.",
+            details=tuple(f"not ready: {name}" for name in ready_material.pending),
+        )
+    bundle = Bundle.model_validate(
+        {
+            "network": network.name,
+            "platform": network.platform.type,
+            "plan": agreed or plan.id,
+            "from": list(managed_organizations(network)),
+            "for": sorted(receiver_names),
+            "created": creation_time(),
+            "items": [item.model_dump() for item in ready_material.items],
+            "done": ready_material.done,
+            "addresses": dict(sorted(ready_material.addresses.items())),
+            "memory": _recorded_state_for(past, receiver_names),
+            "pending": list(dict.fromkeys(ready_material.pending)),
+        }
+    )
+    return bundle.sealed()
+
+
+@dataclass(frozen=True, slots=True)
+class _NeededMaterial:
+    """Material that the receivers need.
+
+    It consists of exported handoffs with the own steps before them, other own steps, and gateway addresses. `clusters`
+    are the clusters that must be read.
+    """
+
+    exports: tuple[tuple[HandoffStep, tuple[Step, ...]], ...]
+    due: Mapping[str, Step]
+    facts: tuple[ClusterFact, ...]
+    clusters: frozenset[str]
+
+
+def _find_needed_material(network: Network, plan: PlanLike, receiver_names: set[str]) -> _NeededMaterial:
+    """Return the material that the receivers need. Raises BevelError(USAGE) if they need none."""
+    by_id = {step.id: step for step in plan.steps}
+    exports = tuple(
+        (step, tuple(by_id[name] for name in step.needs if by_id[name].managed))
+        for step in plan.steps
+        if isinstance(step, HandoffStep) and step.crossing == "export" and receiver_names & {*step.receivers}
+    )
+    due = {
+        name: by_id[name]
+        for name, dependants in owed_steps(plan.steps).items()
+        if any(owners_of(network, step) & receiver_names for step in dependants)
+    }
+    homes = {o.cluster for o in network.organizations if o.managed}
+    facts = tuple(facts_of((s for s in plan.steps if not s.managed and owners_of(network, s) & receiver_names), homes))
+    if not exports and not due and not facts:
+        raise BevelError(
+            Code.USAGE,
+            f"{', '.join(sorted(receiver_names))} needs nothing from you.",
+            remedy="`bevel-tui plan --as ORG` shows what material each organization is waiting for.",
+        )
+    acting = {c for step in (*(step for step, _ in exports), *due.values()) for c in acting_in(step)}
+    needed_clusters = {need.cluster for _, needs in exports for need in needs}
+    return _NeededMaterial(
+        exports, due, facts, frozenset(acting | needed_clusters | {str(fact.cluster) for fact in facts})
+    )
+
+
+@dataclass(slots=True)
+class _ReadyMaterial:
+    """Material that is ready, and the names of the missing parts."""
+
+    items: list[Item] = field(default_factory=list)
+    done: list[str] = field(default_factory=list)
+    addresses: dict[str, str] = field(default_factory=dict)
+    pending: list[str] = field(default_factory=list)
+
+
+def _recorded_state_for(past: Past | None, receivers: set[str]) -> dict[str, str]:
+    """Return the recorded state for the receivers. Founders have the same state, until a channel gets new members."""
+    if past is None:
+        return {}
+    founders = {organization.name for organization in past.founding.organizations}
+    history = platform(past.founding.platform.type).history()
+    grew = history is not None and history.grew(past)
+    # how far this operator's deployment has come says nothing about the receivers' clusters
+    shared = {key: text for key, text in to_data(past).items() if key not in (STAGE_KEY, COMPLETED_KEY)}
+    shared["running.yaml"] = dump_record(past.deployed)  # a new member gets the running version, not the founding one
+    has_other_settings = past.deployed.platform.model_dump() != past.founding.platform.model_dump()
+    return shared if grew or has_other_settings or not receivers <= founders else {}
+
+
+def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
+    receiver_names = set(names)
+    organizations = {organization.name: organization for organization in network.organizations}
+    unknown = receiver_names - set(organizations)
+    if unknown or not receiver_names:
+        raise BevelError(
+            Code.USAGE,
+            f"Network {network.name} has no organization {', '.join(sorted(unknown))}.",
+            remedy=f"Name one of: {', '.join(organizations)}.",
+        )
+    own_organizations = sorted(name for name in receiver_names if organizations[name].managed)
+    if own_organizations:
+        raise BevelError(
+            Code.USAGE,
+            f"You deploy {', '.join(own_organizations)} yourself, so it does not need a bundle.",
+            remedy="Specify your organizations with --as ORG, or set `managed: false` for the others.",
+        )
+    return receiver_names
+
+
+def _is_ready(cluster: ClusterView, step: ReleaseStep) -> bool:
+    records = cluster.records(str(step.namespace), step.release)
+    return bool(records) and records[-1].status == "deployed" and inspect_objects(cluster, step) == ("", True)
+
+
+class _ClusterReader:
+    """Reads the state of this operator's clusters."""
+
+    def __init__(self, plan: PlanLike, clusters: Mapping[str, ConnectedCluster], reach: Reach) -> None:
+        self.plan = plan
+        self.clusters = clusters
+        self.reach = reach
+
+    async def found(self, asked: _NeededMaterial) -> _ReadyMaterial:
+        """Return all material that is ready. Raises ApiError, and BevelError for private data."""
+        found = _ReadyMaterial()
+        for step, needs in asked.exports:
+            if (item := await self.item(step, needs)) is not None:
+                found.items.append(item)
+            else:
+                found.pending.append(step.id)
+        for name, due in asked.due.items():
+            (found.done if await self.done(due) else found.pending).append(name)
+        for fact in asked.facts:
+            name = str(fact.cluster)
+            try:
+                found.addresses[name] = await find_address(fact, name, self.clusters[name].client, self.plan)
+            except BevelError:
+                found.pending.append(f"address of cluster {name}")
+        return found
+
+    async def item(self, step: HandoffStep, needs: Iterable[Step]) -> Item | None:
+        """Return the content of a handoff; None until the steps that it needs are done. Raises BevelError, ApiError."""
+        for need in needs:
+            if not await self.done(need):
+                return None
+        source = await source_object(self.clusters[step.cluster], step)
+        return None if source is None else item_of(step, source, declared_private(self.plan.steps, step))
+
+    async def done(self, step: Step) -> bool:
+        """Whether an own step is done, so that other operators can rely on it. Raises BevelError, ApiError."""
+        client = self.clusters[step.cluster].client
+        match step:
+            case ReleaseStep():
+                return await evaluate_in(client, lambda now: _is_ready(ClusterView(now, client.context), step))
+            case NamespaceStep():
+                return await client.get(ObjectRef("v1", "Namespace", str(step.namespace))) is not None
+            case SecretStep() | KeysStep():
+                return await client.get(ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
+            case AddressStep():
+                return bool(await self._read_addresses(step))
+            case DnsStep():
+                return await self._is_domain_ready(step)
+        return True
+
+    async def _read_addresses(self, step: AddressStep) -> tuple[str, ...]:
+        service = await read_gateway_service(self.clusters[step.cluster].client.get, step)
+        return () if service is None else balancer_addresses(service)
+
+    async def _is_domain_ready(self, step: DnsStep) -> bool:
+        gateway = next((s for s in self.plan.steps if s.id == step.address_step), None)
+        gateway_addresses = await self._read_addresses(gateway) if isinstance(gateway, AddressStep) else ()
+        if not gateway_addresses:
+            return False
+        async with aclosing(
+            self.reach.gate(self.clusters[step.cluster], step, gateway_addresses, patience=0)
+        ) as states:
+            async for state in states:
+                return bool(state.ready)
+        return False

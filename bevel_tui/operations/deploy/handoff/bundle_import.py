@@ -1,0 +1,184 @@
+"""Import of a bundle. Every part of it must be material that this operator's plan waits for; otherwise it is refused.
+
+The plan is the allow-list: each `HandoffStep` defines the object, data keys, members and fields. Each item passes the
+same filter as a handoff between own clusters, and must come out unchanged.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+from dataclasses import dataclass
+
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.state import received_bundles
+from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error, check_bundle, declared_private, explain_misfit
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import managed_organizations
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import GENESIS, Effect, Fact
+from bevel_tui.records.steps import HandoffStep, Step
+
+
+@dataclass(frozen=True, slots=True)
+class Taken:
+    """Result of an import.
+
+    `stored` are the clusters that now hold the bundle, `changed` those that did not have it before.
+    """
+
+    stored: tuple[str, ...]
+    changed: tuple[str, ...]
+    notes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class BundleFit:
+    """A bundle that matches this operator's plan. `clusters` need it."""
+
+    clusters: tuple[str, ...]
+    notes: tuple[str, ...] = ()
+
+
+def check_against_plan(network: Network, plan: PlanLike, bundle: Bundle, agreed: str | None = None) -> BundleFit:
+    """Check a bundle against the plan. `agreed` is the id of the plan that both operators should have.
+
+    Raises BevelError(HANDOFF_REFUSED) with all reasons.
+    """
+    check_bundle(bundle)
+    own_organizations = set(managed_organizations(network))
+    names = {organization.name for organization in network.organizations}
+    reasons: list[str] = []
+    if bundle.network != network.name:
+        reasons.append(f"it belongs to network {bundle.network}, not to {network.name}")
+    if bundle.platform != network.platform.type:
+        reasons.append(f"it belongs to a {bundle.platform} network, not to a {network.platform.type} network")
+    if not own_organizations & set(bundle.receivers):
+        side = (
+            f"you are {', '.join(sorted(own_organizations))}"
+            if own_organizations
+            else "you do not deploy any organizations"
+        )
+        reasons.append(f"it is for {', '.join(bundle.receivers)}; {side} (see --as)")
+    for name in bundle.senders:
+        if name in own_organizations:
+            reasons.append(f"it comes from {name}, which you deploy yourself (see --as)")
+        elif name not in names:
+            reasons.append(f"it comes from {name}, which is not an organization in the network")
+    if reasons:
+        raise bundle_error("The bundle is not intended for you", *reasons)
+    clusters = _check_content(network, plan, bundle, reasons)
+    if reasons:
+        raise bundle_error("The bundle contains material that this operator's plan does not need", *reasons)
+    if not clusters:
+        raise bundle_error("The bundle contains nothing that you need", remedy="Ask the sender for a newer bundle.")
+    notes = []
+    if agreed is not None and bundle.plan != agreed:
+        notes.append(
+            f"The sender's preset differs from yours (plan {bundle.plan}, yours {agreed}). Compare the two presets."
+        )
+    return BundleFit(tuple(sorted(clusters)), tuple(notes))
+
+
+def _check_content(network: Network, plan: PlanLike, bundle: Bundle, reasons: list[str]) -> set[str]:
+    """Return the clusters that need the bundle's content. Adds the reasons for content that is refused to `reasons`."""
+    by_id: dict[str, Step] = {step.id: step for step in plan.steps}
+    senders = set(bundle.senders)
+    clusters: set[str] = set()
+    seen_handoffs: set[str] = set()
+    for item in bundle.items:
+        step = by_id.get(item.handoff)
+        if not isinstance(step, HandoffStep) or step.crossing != "import":
+            reasons.append(f"{item.handoff}: the plan does not need this material from other operators")
+        elif item.handoff in seen_handoffs:
+            reasons.append(f"{item.handoff}: the bundle contains it twice")
+        elif not owners_of(network, step) & senders:
+            reasons.append(f"{item.handoff}: {', '.join(bundle.senders)} is not its sender")
+        else:
+            reason = explain_misfit(step, item, declared_private(plan.steps, step))
+            if reason:
+                reasons.append(f"{item.handoff}: {reason}")
+            clusters.update(acting_in(step))
+        seen_handoffs.add(item.handoff)
+    waiting = awaited_steps(plan.steps)
+    for name in bundle.done:
+        if name not in waiting or not owners_of(network, by_id[name]) & senders:
+            reasons.append(f"{name}: no step in your deployment needs it")
+        else:
+            clusters.update(cluster for step in waiting[name] for cluster in acting_in(step))
+    homes = {o.cluster for o in network.organizations if o.name in senders}
+    steps_by_fact = facts_of((step for step in plan.steps if step.managed), homes)
+    for cluster, address in bundle.addresses.items():
+        askers = [step for fact, steps in steps_by_fact.items() if fact.cluster == cluster for step in steps]
+        if not askers or not _is_ipv4(address):
+            reasons.append(f"address of cluster {cluster}: your deployment does not need it, or it is not an address")
+        clusters.update(step.cluster for step in askers)
+    return clusters
+
+
+def _is_ipv4(text: str) -> bool:
+    try:
+        ipaddress.IPv4Address(text)
+    except ValueError:
+        return False
+    return True
+
+
+def compare_genesis(network: Network, bundle: Bundle, received: received_bundles.ReceivedContent) -> list[Effect]:
+    """Return the import of each genesis that was imported before. Its digest is the fingerprint of the bundle's ledger."""
+    record = platform(network.platform.type)
+    genesis_names = {f"{record.name}-genesis", *record.genesis_objects(network)}
+    return [
+        Effect(
+            action="import-bundle",
+            subject=f"{item.source.kind} {item.source.name}",
+            consents=frozenset({GENESIS}),
+            name=GENESIS,
+            facts=Fact.NONE if item.sha256 == received.items[item.handoff][1].sha256 else Fact.OTHER_CONTENT,
+        )
+        for item in bundle.items
+        if item.source.name in genesis_names and item.handoff in received.items
+    ]
+
+
+async def store_bundle(
+    network: Network,
+    plan: PlanLike,
+    bundle: Bundle,
+    options: RunOptions | None = None,
+    *,
+    agreed: str | None = None,
+    parts: Backends | None = None,
+) -> Taken:
+    """Check a bundle and store it in every own cluster that needs it. A run that waits for it continues.
+
+    Takes no Lease, because the waiting run holds it. Raises BevelError. Unless the error comes from a cluster, nothing
+    was stored.
+    """
+    fit = check_against_plan(network, plan, bundle, agreed)
+    options, parts = options or RunOptions(), parts or Backends()
+    clusters = await connect_all(network, fit.clusters, options.kubeconfig, parts.connect)
+
+    async def one(name: str) -> bool:
+        client = clusters[name].client
+        try:
+            return await received_bundles.write(client, network.name, bundle)
+        except ApiError as error:
+            raise cluster_error(client, error) from None
+
+    try:
+        received = await received_bundles.read((access.client for access in clusters.values()), network.name)
+        loss_gate.enforce(loss_gate.judge(compare_genesis(network, bundle, received), options.allow_destructive))
+        new_flags = await gather_all(one(name) for name in fit.clusters)
+    except ApiError as error:
+        raise cluster_error(None, error) from None
+    finally:
+        await close_connections(clusters.values())
+    changed_clusters = tuple(name for name, new in zip(fit.clusters, new_flags, strict=True) if new)
+    return Taken(fit.clusters, changed_clusters, fit.notes)

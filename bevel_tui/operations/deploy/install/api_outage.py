@@ -1,0 +1,152 @@
+"""Retries for a cluster whose API server stops responding during a step, for example because it restarts.
+
+The step waits until the cluster responds again. It then runs again from the current state of the cluster, because the
+result of the interrupted Helm operation or request is unknown.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import re
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Protocol
+
+from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.helm.driver import Outcome
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.state.lease import Lease
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.run.event_log import Emitter
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.ownership import acting_in
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.steps import ObjectRef, Step
+
+#: seconds without a response after which a cluster counts as lost; the upgrade of a control plane takes minutes
+PATIENCE = 300.0
+#: maximum number of retries per step, in case the cluster responds to bevel-tui but never to Helm
+TIMES = 5
+#: seconds between two checks whether the cluster responds; the pause grows by this value with each retry
+LOOK = 2.0
+#: timeout in seconds for one check
+_ANSWER = 10.0
+#: HTTP statuses that do not come from the API server or say nothing about the request; 0: no response
+_SILENT = frozenset({0, 429, 502, 503, 504})
+
+
+#: client-go's messages about status 401, and about a plugin that cannot log in
+_REFUSED_LOGIN = re.compile(
+    r"\bUnauthorized\b|asked for the client to provide credentials|must be logged in|getting credentials: exec"
+)
+
+
+class RunClusters(Protocol):
+    """The clusters of a run. `Run` and `RunContext` implement it."""
+
+    @property
+    def clusters(self) -> Mapping[str, ConnectedCluster]: ...
+
+    @property
+    def leases(self) -> Mapping[str, Lease]: ...
+
+    @property
+    def emit(self) -> Emitter: ...
+
+
+def is_silence(error: ApiError | BevelError) -> bool:
+    """Whether the cluster did not respond to the request, or has only just started."""
+    if isinstance(error, BevelError):
+        return error.code == Code.CLUSTER_UNREACHABLE
+    return error.status in _SILENT or "not yet ready to handle request" in error.message
+
+
+def check_response(outcome: Outcome) -> Outcome:
+    """Return the outcome of a Helm operation.
+
+    Raises ApiError if the cluster did not respond, so that the result is unknown, or if it refused the login.
+    """
+    if not outcome.ok and outcome.reason not in {"hook", "render"} and _REFUSED_LOGIN.search(outcome.error or ""):
+        raise ApiError(401, "Unauthorized", f"Helm: {outcome.error}")
+    if outcome.reason == "silent":
+        raise ApiError(0, "Unreachable", f"Helm: {outcome.error}")
+    return outcome
+
+
+def describe_error(context: str, error: ApiError) -> str:
+    """Return the error message for a step that ends with this error."""
+    problem = (
+        "rejected the credentials"
+        if error.status == 401
+        else "rejected the request"
+        if error.status
+        else "is not responding"
+    )
+    return f"The cluster in context {context!r} {problem}: {error.message}"
+
+
+def remedy_for(error: ApiError, otherwise: str) -> str:
+    """Return the remedy for a step that ends with this error: another login, or else `otherwise`."""
+    return f"{LOG_IN_AGAIN} The next run continues where this one stopped." if error.status == 401 else otherwise
+
+
+async def retry_after_outage(
+    where: RunClusters, step: Step, cancel: Cancellation, attempt: Callable[[bool], Awaitable[Result]]
+) -> Result:
+    """Run `attempt`, and repeat it with the argument True when unresponsive clusters are available again.
+
+    The step's timeout limits the total time. If a cluster does not return, raises the last error of `attempt`.
+    """
+    for times in itertools.count(1):
+        try:
+            return await attempt(times > 1)
+        except (ApiError, BevelError) as error:
+            if not is_silence(error) or times > TIMES or cancel.stopping.is_set():
+                raise
+            pause = LOOK * times
+            for cluster in acting_in(step):
+                if cluster in where.clusters and not await _wait_for_cluster(
+                    where, step, cluster, cancel, error, pause
+                ):
+                    return Result("cancelled", "stopped while the cluster was not responding")
+    raise AssertionError("counting ends")
+
+
+async def _wait_for_cluster(
+    run: RunClusters, step: Step, cluster: str, cancel: Cancellation, error: ApiError | BevelError, pause: float
+) -> bool:
+    """Wait until a cluster responds. Return False if the run must stop or has lost its lease. Raises ApiError."""
+    loop = asyncio.get_running_loop()
+    began = loop.time()
+    run.emit(
+        StepWaiting(step=step.id, cluster=cluster, waiting_for=(f"cluster {cluster} to respond: {error.message}",))
+    )
+    while not await cancel.pause(pause):
+        try:
+            async with asyncio.timeout(_ANSWER):
+                still_ours = await _is_still_ours(run, cluster)
+        except TimeoutError:
+            still_ours = None
+        except ApiError as still:
+            if not is_silence(still):
+                raise
+            still_ours = None
+        if still_ours is not None:
+            if still_ours:
+                text = f"Cluster {cluster} is responding again after {loop.time() - began:.0f} s. bevel-tui is checking step {step.id} again."
+                run.emit(Notice(level="warning", cluster=cluster, step=step.id, text=text))
+            return still_ours
+        if loop.time() - began > PATIENCE:
+            raise error
+    return False
+
+
+async def _is_still_ours(run: RunClusters, cluster: str) -> bool:
+    """Whether no other run has taken over the cluster meanwhile. Raises ApiError if the cluster does not respond."""
+    lease = run.leases.get(cluster)
+    if lease is not None:
+        return await lease.ours()
+    await run.clusters[cluster].client.get(ObjectRef("v1", "Namespace", "default"))
+    return True

@@ -1,0 +1,290 @@
+"""Run Helm for one release, and watch its hooks meanwhile."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from dataclasses import replace
+
+from bevel_tui.clusters import object_values
+from bevel_tui.clusters.cluster_values import fill_cluster_values
+from bevel_tui.clusters.helm.driver import Operation, Outcome
+from bevel_tui.clusters.read_revisions import release_records
+from bevel_tui.clusters.stop_pause_retry import GRACE
+from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
+from bevel_tui.operations.deploy.compare.compare_steps import digest_patched_chart
+from bevel_tui.operations.deploy.decide.adopted_release_values import KEPT
+from bevel_tui.operations.deploy.decide.release_digests import LENGTH, release_digest
+from bevel_tui.operations.deploy.decide.secret_variables import add_stamp, stamp_secret
+from bevel_tui.operations.deploy.dns.addresses import in_plan
+from bevel_tui.operations.deploy.install import immutable_fields
+from bevel_tui.operations.deploy.install.api_outage import check_response
+from bevel_tui.operations.deploy.install.delete_before_upgrade import remove_obstacles
+from bevel_tui.operations.deploy.install.release_objects import awaited_objects
+from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.corrections import list_revisions
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
+from bevel_tui.records.errors import Code
+from bevel_tui.records.events import LogLine, Notice, ReleaseApplied
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.labels import (
+    CHART,
+    CLOSED,
+    DEFAULTS,
+    DIGEST,
+    ENV_STAMP,
+    NETWORK,
+    PATCHED,
+    REVISION_PREFIX,
+    TAKEN_OVER,
+)
+from bevel_tui.records.network import CURRENT_DEFAULTS
+from bevel_tui.records.objects import get_labels, get_metadata
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+_UNRECORDED = "Helm finished the operation, but could not record it, because the connection to the cluster was lost"
+_RENDER = "Check that --charts refers to Bevel v1.3.0. Helm's message identifies the failing template."
+
+
+async def apply_release(
+    ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, hook_timeout: int
+) -> Result | None:
+    """Run Helm as `decision` says. Return None if it succeeds, else the result of the step.
+
+    Helm runs a second time if it succeeds but cannot record that. `hook_timeout` is in seconds. Raises ApiError and
+    BevelError.
+    """
+    for _ in range(2):
+        result = await _apply_once(ctx, step, decision, waiting, hook_timeout)
+        if not isinstance(result, Decision):
+            return result
+        decision = result
+    return Result(
+        "failed",
+        _UNRECORDED,
+        "Check that the cluster is responding and accepting changes, then run the same command again.",
+    )
+
+
+async def _apply_once(
+    ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, hook_timeout: int
+) -> Result | Decision | None:
+    """Run Helm once. Return the decision for another attempt if Helm succeeds but cannot record that."""
+    repair, located = decision.repair, decision.located
+    if repair is None or repair.verb is None or located is None:
+        return Result("failed", f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
+    _report_repair(ctx, step, decision)
+    digest = KEPT
+    if decision.form is None:
+        digest = release_digest(step, located.digest, ctx.handoffs.followed_files(step.id))
+    operation = await _prepare_operation(ctx, step, decision, digest, hook_timeout)
+    await _expand_volumes(ctx, step)
+    if repair.verb == "upgrade" or repair.forget != "none" or repair.uninstall:
+        await remove_obstacles(ctx, step, operation, decision.records, repair)
+    waiting.remember()
+    outcome, finding = await _run_helm(ctx, operation, waiting)
+    for warning in outcome.warnings:
+        ctx.emit(LogLine(step=step.id, cluster=step.cluster, source="helm", text=warning))
+    if not outcome.ok:
+        if finding is None:
+            check_response(outcome)
+        return _failure_result(ctx, step, outcome, finding)
+    pending_records = await _find_pending_records(ctx, step, outcome.revision)
+    if pending_records is not None:
+        situation = find_situation(pending_records, digest=digest, network=operation.labels[NETWORK], now=time.time())
+        next_repair = TABLE[situation, hooks_of(step.expects)]
+        return replace(decision, cause=_UNRECORDED, repair=next_repair, records=pending_records)
+    ctx.emit(
+        ReleaseApplied(
+            step=step.id,
+            cluster=step.cluster,
+            namespace=str(step.namespace),
+            release=step.release,
+            action=repair.word if repair.word in {"repair", "adopt"} else repair.verb,
+            chart=step.chart,
+            chart_version=located.version,
+            chart_source=located.source,
+            chart_digest=located.digest,
+            stand_in=located.is_placeholder,
+            driver=ctx.tools.driver.name,
+            revision=outcome.revision,
+        )
+    )
+    await _follow_rendered_objects(ctx, step, waiting, outcome.revision)
+    return None
+
+
+async def _expand_volumes(ctx: RunContext, step: ReleaseStep) -> None:
+    """Give the existing claims of a release their planned sizes. Raises ApiError."""
+    client = ctx.access(step).client
+    claims = await read_planned_claims(client.get, step)
+    await expand_claims(client, claims)
+    for planned in claims:
+        if planned.must_grow:
+            text = f"Claim {step.namespace}/{planned.ref.name} now requests {planned.size}. Its storage driver expands the volume."
+            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+
+
+def _report_repair(ctx: RunContext, step: ReleaseStep, decision: Decision) -> None:
+    """Notify the user if the release was installed by another program, or is not as Helm left it."""
+    word = None if decision.repair is None else decision.repair.word
+    if word == "adopt":
+        text = f"bevel-tui now manages release {step.namespace}/{step.release}: {decision.cause}."
+        ctx.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
+    elif word == "repair":
+        text = f"Release {step.namespace}/{step.release} is repaired: {decision.cause}."
+        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+
+
+async def _prepare_operation(
+    ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str, hook_timeout: int
+) -> Operation:
+    """Write the chart's private copy, and fill in the values that only the cluster knows. Raises ApiError, BevelError."""
+    access = ctx.access(step)
+    values = await fill_cluster_values(step.values, access.client, in_plan(ctx, step.cluster))
+    values = await object_values.fill_object_values(values, access.client)
+    labels = await _record_labels(ctx, step, decision, digest)
+    if step.env_secret is not None and decision.form is None:
+        labels[ENV_STAMP] = stamp_secret(await access.client.get(step.env_secret) or {})
+        values = add_stamp(values, step.env_secret.name, labels[ENV_STAMP])
+    folder = ctx.tools.folder / step.id.replace("/", "_")
+    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+    # A placeholder's manifests are made from the values, so they need the cluster's values. Secrets are never added.
+    chart = await ctx.tools.charts.prepare(replace(step, values=values), folder, ctx.handoffs.files_of(step.id))
+    return Operation(
+        verb="install" if decision.repair is None or decision.repair.verb is None else decision.repair.verb,
+        release=step.release,
+        namespace=str(step.namespace),
+        kubeconfig=access.kubeconfig,
+        context=access.context,
+        chart=chart,
+        values=ctx.tools.secrets.fill(values),
+        labels=labels,
+        hook_timeout=hook_timeout,
+    )
+
+
+async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
+    """Return the labels for Helm's record. `destroy` leaves a gateway alone that another program installed."""
+    labels = {DIGEST: digest, NETWORK: ctx.shared.owner(step, ctx.plan.network_name)}
+    if decision.located is not None:
+        labels[CHART] = decision.located.digest.removeprefix("sha256:")[:LENGTH]
+    if decision.form is None:
+        labels[PATCHED] = await digest_patched_chart(ctx, step)
+        labels |= {f"{REVISION_PREFIX}{name}": str(revision) for name, revision in list_revisions(step).items()}
+    if decision.repair is TAKE_OVER or any(record.taken_over for record in decision.records):
+        labels[TAKEN_OVER] = "true"
+    if step.is_closed:
+        labels[CLOSED] = "true"
+    if step.has_current_defaults:
+        labels[DEFAULTS] = str(CURRENT_DEFAULTS)
+    return labels
+
+
+async def _run_helm(ctx: RunContext, operation: Operation, waiting: ReleaseWait) -> tuple[Outcome, Finding | None]:
+    """Run Helm and watch its hooks. A terminal finding, or the end of the run, cancels Helm cleanly."""
+    stop = asyncio.Event()
+    helm_ended = asyncio.Event()
+    helm = asyncio.create_task(ctx.tools.driver.run(operation, cancel=stop), name=f"helm {operation.release}")
+    helm.add_done_callback(lambda _: helm_ended.set())
+    watching = asyncio.create_task(waiting.watch_helm(helm_ended))
+    finding: Finding | None = None
+    try:
+        await asyncio.wait({helm, watching}, return_when=asyncio.FIRST_COMPLETED)
+        if watching.done() and not helm.done():
+            finding = waiting.named(cause) if (cause := watching.result().cause) is not None else None
+            stop.set()
+        outcome = await asyncio.shield(helm)
+        if finding is None:
+            verdict = await watching
+            if not outcome.ok and verdict.cause is not None:
+                finding = waiting.named(verdict.cause)
+        return outcome, finding
+    except BaseException:
+        # This task is cancelled, or the watches failed. Helm must end first, so that it applies nothing afterwards.
+        stop.set()
+        with contextlib.suppress(TimeoutError, asyncio.CancelledError):
+            async with asyncio.timeout(GRACE * 0.8):
+                await asyncio.shield(helm)
+        raise
+    finally:
+        for task in (helm, watching):
+            if not task.done():
+                task.cancel()
+        await asyncio.gather(helm, watching, return_exceptions=True)
+
+
+async def _find_pending_records(ctx: RunContext, step: ReleaseStep, revision: int | None) -> tuple[Record, ...] | None:
+    """Return the records of a release whose operation succeeded but is still recorded as pending; otherwise None.
+
+    Helm reports success even if it cannot write the last change of its record because the connection was lost [helm:
+    pkg/action/install.go, "a tricky case"]. Helm would then refuse any operation on the release, and the next run would
+    treat the installation as interrupted.
+    """
+    client = ctx.access(step).client
+    name = f"sh.helm.release.v1.{step.release}.v{revision or 1}"
+    secret = await client.get(ObjectRef("v1", "Secret", name, step.namespace))
+    status = str(get_labels(secret or {}).get("status") or "")
+    if not status.startswith("pending-"):
+        return None
+    return (await release_records(client, str(step.namespace))).get(step.release)
+
+
+async def _follow_rendered_objects(
+    ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, revision: int | None
+) -> None:
+    """Wait for the objects that the chart actually rendered.
+
+    Another chart version may contain other objects than the plan.
+    """
+    secret = f"sh.helm.release.v1.{step.release}.v{revision or 1}"
+    objects = await immutable_fields.installed_objects(ctx.access(step).client, str(step.namespace), secret)
+    if not objects:
+        return
+    rendered_refs = []
+    for obj in objects:
+        meta = get_metadata(obj)
+        if "helm.sh/hook" in (meta.get("annotations") or {}):
+            continue
+        planned = [
+            ref for ref in waiting.objects.targets if (ref.kind, ref.name) == (obj.get("kind"), meta.get("name"))
+        ]
+        # The manifest does not show whether a kind is namespaced. The plan does, and these kinds are known.
+        is_cluster_scoped = obj.get("kind") in {"CustomResourceDefinition", "StorageClass", "Namespace", "ClusterRole"}
+        namespace = None if is_cluster_scoped else meta.get("namespace") or step.namespace
+        rendered_refs.append(
+            planned[0]
+            if planned
+            else ObjectRef(str(obj.get("apiVersion")), str(obj.get("kind")), str(meta.get("name")), namespace)
+        )
+    # Only the release's namespace is watched. Objects in other namespaces are applied without a wait.
+    waiting.objects.targets = awaited_objects(
+        step, (ref for ref in rendered_refs if ref.namespace in {None, step.namespace})
+    )
+    await waiting.follow()
+
+
+def _failure_result(ctx: RunContext, step: ReleaseStep, outcome: Outcome, finding: Finding | None) -> Result:
+    if outcome.reason in {"cancelled", "killed"} and finding is None and ctx.cancel.stopping.is_set():
+        return Result("cancelled", "stopped while Helm was running; the next run repairs the release")
+    if finding is not None:
+        return Result("failed", finding.cause, finding.remedy)
+    message = outcome.error or "Helm did not report a reason"
+    if outcome.reason == "render":
+        ctx.progress.codes.add(Code.CHART_RENDER)
+        return Result(
+            "failed", f"Chart {step.chart} cannot be rendered: {message}", _RENDER, code=str(Code.CHART_RENDER)
+        )
+    if outcome.reason == "pending":
+        return Result(
+            "failed",
+            message,
+            "Another Helm operation is changing the release. Wait for the operation to finish, "
+            "then run the same command again.",
+        )
+    return Result("failed", f"Helm: {message}", None)

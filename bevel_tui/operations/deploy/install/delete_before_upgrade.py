@@ -1,0 +1,75 @@
+"""What prevents Helm from installing or upgrading a release, and is removed before it runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.clusters.helm.release_records import objects
+from bevel_tui.operations.deploy.compare import changed_workloads
+from bevel_tui.operations.deploy.install import aggregated_roles, immutable_fields
+from bevel_tui.operations.deploy.install.api_outage import check_response
+from bevel_tui.operations.deploy.install.immutable_fields import installed_objects
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.repair_table import Repair, to_forget
+from bevel_tui.records.events import Notice
+from bevel_tui.records.objects import get_status
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+
+async def remove_obstacles(
+    ctx: RunContext, step: ReleaseStep, operation: Operation, records: tuple[Record, ...], repair: Repair
+) -> None:
+    """Remove obsolete records, an incomplete removal, and Jobs that cannot be changed, as `repair` says.
+
+    Raises ApiError, and BevelError(FIXED_FIELD) if the upgrade would change immutable fields.
+    """
+    client = ctx.access(step).client
+    if repair.uninstall:
+        removal = replace(operation, verb="uninstall", chart=None, values={}, labels={}, keep_hooks=False)
+        check_response(await ctx.tools.driver.run(removal))
+        return
+    jobs = [job for ref in _planned_objects(step, "Job") if (job := await client.get(ref)) is not None]
+    stateful_sets = [ref.name for ref in _planned_objects(step, "StatefulSet") if await client.get(ref) is not None]
+    old_objects: Iterable[Mapping[str, Any]] = ()
+    new_objects: Iterable[Mapping[str, Any]] = ()
+    if records and (stateful_sets or not all(_has_failed(job) for job in jobs)):
+        old_objects = await installed_objects(client, str(step.namespace), _running_revision(records).secret)
+        new_objects = objects(await ctx.tools.driver.render(operation))
+    if repair.verb == "upgrade":
+        immutable_fields.refuse_immutable_changes(step, operation.context, stateful_sets, old_objects, new_objects)
+    obsolete_jobs = immutable_fields.jobs_to_delete(
+        jobs, immutable_fields.jobs_without_hooks(old_objects), immutable_fields.jobs_without_hooks(new_objects)
+    )
+    for name, reason in obsolete_jobs.items():
+        text = f"bevel-tui creates Job {step.namespace}/{name} again: {reason}."
+        ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+        await client.delete(ObjectRef("batch/v1", "Job", name, step.namespace))
+    await aggregated_roles.release_rules(client, step)
+    if repair.verb == "upgrade":
+        for text in await changed_workloads.take_back(client, step, new_objects):
+            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+    for record in to_forget(records, repair.forget):
+        await client.delete(ObjectRef("v1", "Secret", record.secret, step.namespace))
+
+
+def _planned_objects(step: ReleaseStep, kind: str) -> list[ObjectRef]:
+    """Return the planned objects of a kind, without hooks."""
+    return [item.ref for item in step.expects if item.ref.kind == kind and not item.hook]
+
+
+def _running_revision(records: tuple[Record, ...]) -> Record:
+    """Return the record of the revision that is most likely running. A failed revision may have changed no object."""
+    for status in ("deployed", "superseded"):
+        matching_records = [record for record in records if record.status == status]
+        if matching_records:
+            return matching_records[-1]
+    return records[-1]
+
+
+def _has_failed(job: dict[str, Any]) -> bool:
+    conditions = get_status(job).get("conditions") or ()
+    return any(c.get("type") == "Failed" and c.get("status") == "True" for c in conditions)

@@ -1,0 +1,137 @@
+"""Start again what had failed before a step began. The user may have corrected the cause in the meantime."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass, field
+
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods, is_backing_off, may_fail_once_more
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload, uid_of
+from bevel_tui.operations.deploy.install.rerun_jobs_without_output import recreate_job
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import Object
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.shell import kubectl
+
+#: seconds within which a watch must report an object that was created again
+_SEEN = 30.0
+
+
+@dataclass(slots=True)
+class EarlierFailures:
+    """Pods and Jobs of one release that failed before its step."""
+
+    objects: ReleaseObjects
+    #: uids of pods that were in back-off; None until `remember`
+    _backed_off: frozenset[str] | None = None
+    _failed_jobs: frozenset[str] = frozenset()
+    _deleted: set[str] = field(default_factory=set)
+
+    def remember(self) -> None:
+        """Record what has failed. Only the first call has an effect."""
+        if self._backed_off is not None:
+            return
+        existing_objects = self.objects.board.objects()
+        pods, jobs = existing_objects.get("Pod", ()), existing_objects.get("Job", ())
+        self._backed_off = frozenset(uid_of(pod) for pod in pods if is_backing_off(pod))
+        self._failed_jobs = frozenset(uid_of(job) for job in jobs if judge_readiness("Job", job).state == "failed")
+        # attempts of an earlier run do not count as this step's errors
+        self.objects.history |= frozenset(uid_of(pod) for pod in pods)
+
+    async def restart(self) -> None:
+        """Delete or create again what Kubernetes would not try again, or only later. Raises ApiError and BevelError."""
+        await self._delete_stuck_pods()
+        backed_off, self._backed_off = self._backed_off, frozenset()
+        if backed_off:
+            await self._end_back_off(backed_off)
+        failed_jobs, self._failed_jobs = self._failed_jobs, frozenset()
+        if failed_jobs:
+            await self._recreate_jobs(failed_jobs)
+
+    async def _delete_stuck_pods(self) -> None:
+        """Delete pods of former templates that Kubernetes would never replace."""
+        pods = self.objects.board.objects().get("Pod", ())
+        for ref in self.objects.targets:
+            stateful_set = self.objects.find(ref) if ref.kind == "StatefulSet" else None
+            if stateful_set is None:
+                continue
+            for pod in find_stuck_pods(stateful_set, pods):
+                if uid_of(pod) not in self._deleted:
+                    self._deleted.add(uid_of(pod))
+                    await self._delete_stuck_pod(pod, ref.name)
+
+    async def _delete_stuck_pod(self, pod: Object, stateful_set: str) -> None:
+        name, namespace = str(pod["metadata"]["name"]), self.objects.step.namespace
+        access = self.objects.ctx.access(self.objects.step)
+        try:
+            is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=uid_of(pod))
+        except ApiError as error:
+            if error.status == 409:  # a new pod has the name now
+                return
+            if error.status != 403:
+                raise
+            raise BevelError(
+                Code.STEP_FAILED,
+                f"Pod {namespace}/{name} uses an outdated template from StatefulSet {stateful_set}, and never became ready. "
+                "Kubernetes does not replace such a pod, and you do not have permission to delete it.",
+                remedy=f"Ask someone with this permission to run: {kubectl(access.context, namespace)} delete pod {name}",
+            ) from None
+        if is_deleted:
+            self._report(
+                f"bevel-tui is deleting pod {namespace}/{name}: it uses an outdated template from StatefulSet "
+                f"{stateful_set} and never became ready, and Kubernetes does not replace such a pod."
+            )
+
+    async def _end_back_off(self, backed_off: frozenset[str]) -> None:
+        """Delete these pods if they still wait for their next attempt. The new pods start without a delay."""
+        snapshot, own_workloads = self.objects.take_snapshot(), self.objects.own_workloads(hooks=False)
+        for pod in snapshot.of("Pod"):
+            workload = find_workload(snapshot, pod, "Pod")
+            if uid_of(pod) not in backed_off - self._deleted or workload not in own_workloads:
+                continue
+            if not is_backing_off(pod):
+                continue
+            job = self.objects.board.get("Job", workload[2]) if workload[1] == "Job" else None
+            if job is not None and not may_fail_once_more(job):
+                continue
+            name, namespace = str(pod["metadata"]["name"]), self.objects.step.namespace
+            client = self.objects.ctx.access(self.objects.step).client
+            try:
+                is_deleted = await client.delete(ObjectRef("v1", "Pod", name, namespace), uid=uid_of(pod))
+            except ApiError as error:
+                if error.status not in {403, 409}:
+                    raise
+                continue  # the kubelet tries again by itself, only later
+            if is_deleted:
+                self._report(
+                    f"Pod {namespace}/{name} was waiting to retry. bevel-tui is deleting it so that a new pod starts immediately."
+                )
+
+    async def _recreate_jobs(self, failed_jobs: frozenset[str]) -> None:
+        """Create these Jobs again if they belong to this release."""
+        for ref in self.objects.targets:
+            job = self.objects.find(ref) if ref.kind == "Job" else None
+            if job is None or uid_of(job) not in failed_jobs or judge_readiness("Job", job).state != "failed":
+                continue
+            self._report(
+                f"bevel-tui is recreating Job {ref.namespace}/{ref.name} because the Job failed before this step started."
+            )
+            await recreate_job(self.objects.ctx.access(self.objects.step).client, ref, "failed")
+            await self._wait_for_new_job(ref, uid_of(job))
+
+    async def _wait_for_new_job(self, ref: ObjectRef, former_uid: str) -> None:
+        """Wait until the watch reports the new Job. Raises TimeoutError."""
+        board = self.objects.board
+        async with asyncio.timeout(_SEEN):
+            while True:
+                job = self.objects.find(ref)
+                if job is not None and uid_of(job) != former_uid:
+                    return
+                await board.changed(board.stamp, 1.0)
+
+    def _report(self, text: str) -> None:
+        step = self.objects.step
+        self.objects.ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))

@@ -1,0 +1,193 @@
+"""Handoff of public material from one release to another, also across clusters. Private data stays in its cluster."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.private_material_filter import Material, extract, recode_data
+from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.ownership import senders
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import HandoffMoved
+from bevel_tui.records.labels import network_labels
+from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import kubectl
+
+#: maximum number of log lines to search for a value that is handed over
+_LOG_LINES = 500
+
+
+async def perform(ctx: RunContext, step: HandoffStep) -> Result:
+    """Perform the handoff. Raises ApiError, or BevelError(STEP_FAILED) if the source is missing or looks private."""
+    if step.target_step is not None and _needs_no_handoff(ctx, step):
+        return Result("unchanged")
+    if step.target_object is not None and not _has_source_changed(ctx, step):
+        decision = ctx.decisions.get(step.id)
+        if decision is not None and decision.action == "none":
+            return Result("unchanged")
+    if step.crossing == "export":
+        # Another operator receives it. From now on, `handoff export` finds the material.
+        return Result("unchanged", f"ready for {', '.join(step.receivers)}: bevel-tui handoff export")
+    received = await _get_material(ctx, step)
+    if isinstance(received, Result):
+        return received
+    material, origin = received
+    if step.target_step is not None and step.target_file is not None:
+        ctx.handoffs.files[step.target_step, step.target_file] = material.content
+        _report_handoff(ctx, step, material, f"{step.target_step}:{step.target_file}", origin)
+        return Result("ok")
+    if step.target_object is not None:
+        written = await _write_target(ctx, step, step.target_object, material)
+        if written:
+            ctx.effects.changed.add(step.id)
+            if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
+                ctx.effects.created.add(step.id)
+            target = step.target_object
+            _report_handoff(
+                ctx, step, material, f"{step.target_cluster}/{target.namespace}/{target.kind} {target.name}", origin
+            )
+        return Result("ok" if written else "unchanged")
+    return Result("failed", f"{step.id} names no target")
+
+
+def _needs_no_handoff(ctx: RunContext, step: HandoffStep) -> bool:
+    """Whether the target release needs no handoff: it is as planned, and the source has not changed."""
+    decision = ctx.decisions.get(str(step.target_step))
+    if decision is None or decision.action != "none":
+        return False
+    return step.policy == "frozen" or not _has_source_changed(ctx, step)
+
+
+def _has_source_changed(ctx: RunContext, step: HandoffStep) -> bool:
+    source = ctx.producer(step.source, step.cluster)
+    return source is not None and source.id in ctx.effects.changed
+
+
+async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | Result:
+    """Return the material and its origin, or the result of a step that ends without it."""
+    private = ctx.private_keys(step.source, step.cluster)
+    if step.policy == "frozen" and step.target_step is not None:
+        own_copy = await _own_copy(ctx, step)
+        if own_copy is not None:
+            return extract(step, own_copy, private), "the existing copy"
+    if step.crossing == "import":
+        return await _wait_for_bundle(ctx, step, private)
+    if step.log is not None:
+        return await _from_log(ctx, step, step.log)
+    source = await ctx.access(step).client.get(step.source)
+    origin = f"{step.cluster}/{step.source.namespace}/{step.source.kind} {step.source.name}"
+    if source is None:
+        target = step.target_object
+        if target is not None and await ctx.clusters[step.target_cluster].client.get(target) is not None:
+            text = f"{step.source.kind} {step.source.name} was deleted, but its recipient already has the material"
+            return Result("unchanged", text)
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"{step.source.kind} {step.source.namespace}/{step.source.name} does not exist in cluster {step.cluster}, "
+            f"although the release that creates it is ready.",
+            remedy=f"Check the Job that creates the object: {kubectl(ctx.access(step).context, step.source.namespace)} "
+            "get jobs,pods",
+        )
+    return extract(step, source, private), origin
+
+
+async def _wait_for_bundle(
+    ctx: RunContext, step: HandoffStep, private: tuple[str, ...]
+) -> tuple[Material, str] | Result:
+    """Wait for the owner's bundle and return the material in it, or the result if the run stops before."""
+    if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
+        return Result(
+            "cancelled", f"stopped while waiting for the bundle from {' or '.join(senders(ctx.network, step))}"
+        )
+    received = ctx.handoffs.inbox.received
+    source = received.source(step) or {}
+    return extract(
+        step, source, private
+    ), f"bundle from {' or '.join(senders(ctx.network, step))}, created {received.when(step.id)}"
+
+
+async def source_object(access: ConnectedCluster, step: HandoffStep) -> dict[str, Any] | None:
+    """Return the current source object of a handoff; None if it, or the value in a log, does not exist.
+
+    Raises ApiError.
+    """
+    if step.log is None:
+        return await access.client.get(step.source)
+    lines = await access.client.logs(str(step.source.namespace), step.source.name, step.log.container, tail=_LOG_LINES)
+    logged_value = _find_in_log(lines, step.log)
+    return None if logged_value is None else {"apiVersion": "v1", "kind": "Pod", "data": {str(step.key): logged_value}}
+
+
+def _find_in_log(lines: tuple[str, ...], log: ContainerLog) -> str | None:
+    return next((match[1] for line in reversed(lines) if (match := re.fullmatch(log.pattern, line.strip()))), None)
+
+
+async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tuple[Material, str]:
+    """Return the value that a container wrote into its log. It is checked for private data like all other material."""
+    access, namespace, pod = ctx.access(step), str(step.source.namespace), step.source.name
+    lines = await access.client.logs(namespace, pod, log.container, tail=_LOG_LINES)
+    logged_value = _find_in_log(lines, log)
+    if logged_value is None:
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"Container {log.container} of pod {namespace}/{pod} has not written the value that {step.id} hands over"
+            + ("." if lines else ": its log is empty or was deleted."),
+            remedy=f"Read the log: {kubectl(access.context, namespace)} logs {pod} "
+            f"-c {log.container}. To write the value again, delete the pod.",
+        )
+    source = {"apiVersion": "v1", "kind": "Pod", "data": {str(step.key): logged_value}}
+    return extract(step, source), f"log of {step.cluster}/{namespace}/{pod}"
+
+
+async def _own_copy(ctx: RunContext, step: HandoffStep) -> dict[str, Any] | None:
+    """Return the object that was created from a frozen file in the target's namespace, for an upgrade of the target.
+
+    Hooks have changed the object since. The founder's original file would undo these changes.
+    """
+    target = ctx.progress.steps.get(str(step.target_step))
+    decision = ctx.decisions.get(str(step.target_step))
+    if not isinstance(target, ReleaseStep) or decision is None or not decision.records:
+        return None
+    if (target.cluster, target.namespace) == (step.cluster, step.source.namespace):
+        return None
+    ref = ObjectRef(step.source.api_version, step.source.kind, step.source.name, target.namespace)
+    if all(item.ref != ref for item in target.expects):
+        return None
+    existing_copy = await ctx.access(target).client.get(ref)
+    return existing_copy if existing_copy is not None and step.key in (existing_copy.get("data") or {}) else None
+
+
+async def _write_target(ctx: RunContext, step: HandoffStep, target: ObjectRef, material: Material) -> bool:
+    client = ctx.clusters[step.target_cluster].client
+    data = recode_data(material.data, step.source.kind, target.kind)
+    existing_target = await client.get(target)
+    if existing_target is None:
+        meta = {"name": target.name, "namespace": target.namespace, "labels": network_labels(ctx.plan.network_name)}
+        new_object = {"apiVersion": target.api_version, "kind": target.kind, "metadata": meta, "data": data}
+        if not await create_missing(client, new_object):
+            return await _write_target(ctx, step, target, material)
+        return True
+    if step.policy == "frozen" or (existing_target.get("data") or {}) == data:
+        return False
+    existing_target["data"] = data
+    existing_target["metadata"].pop("managedFields", None)
+    await client.replace(existing_target)
+    return True
+
+
+def _report_handoff(ctx: RunContext, step: HandoffStep, material: Material, target: str, origin: str) -> None:
+    ctx.emit(
+        HandoffMoved(
+            step=step.id,
+            cluster=step.cluster,
+            source=origin,
+            target=target,
+            bytes=len(material.content),
+            stripped=material.stripped,
+        )
+    )

@@ -1,0 +1,168 @@
+"""Apply the rule for stopping a node (`network.stop_rule`) to a deployment: the order of the steps, and their waits.
+
+A deployment can add and remove nodes, and the ledger learns of that somewhere in between. So a stop must be safe for the
+nodes that run now, and for those of the preset.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import graphlib
+from collections.abc import AsyncIterator, Collection, Mapping, Sequence
+from itertools import pairwise
+
+from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.stop_rule import is_stoppable, join_names
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.steps import ReleaseStep
+
+#: by the id of a step, the steps that it waits for; these precede it
+Needs = Mapping[str, tuple[str, ...]]
+
+
+async def order_node_changes(run: Run, ctx: RunContext, needs: Needs) -> Needs:
+    """Return `needs` with the turns of the running nodes that may change, and write them into `ctx.schedule`."""
+    # validators without their ledger have an order of their own
+    returning_ids = ctx.schedule.returning.after.keys() if ctx.schedule.returning is not None else set()
+    nodes = list_ledger_nodes(ctx.network)
+    decisions = {node: ctx.decisions[node.id] for node in nodes if node.managed and node.id in ctx.decisions}
+    changing = [node for node, one in decisions.items() if one.records and may_change(one) and is_stoppable(node)]
+    leaving = _list_leaving_nodes(run)
+    if not changing and not leaving:
+        return needs
+    absent = [node for node, decision in decisions.items() if not decision.records]
+    steps = (*run.proposal.former_steps, *ctx.plan.steps)
+    services = list_services(ctx.network, [*(node for node in nodes if node not in absent), *leaving])
+    own_nodes = [node for node in decisions if is_stoppable(node)]
+    lanes, down = await NodeStops(ctx.network, steps, ctx.clusters).plan_lanes(own_nodes)
+    for lane in lanes:
+        turns = [node.id for node in lane if node in changing and node not in down]
+        # down nodes may need each other for a quorum, so they change together, and a lasting outage holds nobody back
+        first = [node for node in lane if node in down and may_change(decisions[node])]
+        if not any(node in changing for node in lane):
+            continue
+        installed_ids = {node.id for node in lane if node not in absent}
+        free_ids = {node.id for node in lane} - returning_ids
+        needs, after = chain_lane(_remove_needs(needs, free_ids, installed_ids), [node.id for node in first], turns)
+        ctx.schedule.after |= after
+        if turns and (names := [str(node) for node in first if node not in absent]):
+            text = f"Down, and therefore changed first: {join_names(names)}. The others restart only while a quorum remains."
+            ctx.emit(Notice(level="warning", text=text))
+    ctx.schedule.in_turn = frozenset(node.id for node in changing if node not in down)
+    blocked_ids = _list_dependants(needs, ctx.schedule.in_turn)
+    services += list_services(ctx.network, [node for node in nodes if node not in absent or node.id not in blocked_ids])
+    ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, list(dict.fromkeys(services)))
+    return needs
+
+
+def _list_leaving_nodes(run: Run) -> list[LedgerNode]:
+    """The nodes that are removed after all other steps."""
+    late_ids = {step.id.removeprefix(PREFIX) for step in run.proposal.removals.late if step.managed}
+    former_state = run.proposal.former_state
+    if not late_ids or former_state is None:
+        return []
+    return [node for node in list_ledger_nodes(former_state.applied) if node.id in late_ids and is_stoppable(node)]
+
+
+def _remove_needs(needs: Needs, step_ids: Collection[str], installed_ids: Collection[str]) -> Needs:
+    """In the plan, a node waits for the scripts and certificates that another node's installation creates. These exist."""
+    return {
+        step_id: tuple(need for need in own_needs if step_id not in step_ids or need not in installed_ids)
+        for step_id, own_needs in needs.items()
+    }
+
+
+def chain_lane(needs: Needs, first_ids: Sequence[str], turns: Sequence[str]) -> tuple[Needs, Needs]:
+    """Let `turns` follow each other, after `first_ids`. Return the new needs, and those of them that may fail.
+
+    The plan's order stays if other steps require it.
+    """
+    blocked_ids = _list_dependants(needs, turns)
+    after = {turns[0]: tuple(step_id for step_id in first_ids if step_id not in blocked_ids)} if turns else {}
+    try:
+        return _add_chain(needs, turns, after), after
+    except graphlib.CycleError:
+        return _add_chain(needs, [step_id for step_id in needs if step_id in turns], {}), {}
+
+
+def _add_chain(needs: Needs, turns: Sequence[str], after: Needs) -> Needs:
+    """Raises graphlib.CycleError."""
+    chained_needs = dict(needs)
+    for step_id, earlier_ids in (*after.items(), *((later, (earlier,)) for earlier, later in pairwise(turns))):
+        chained_needs[step_id] = tuple(dict.fromkeys((*chained_needs[step_id], *earlier_ids)))
+    graphlib.TopologicalSorter(chained_needs).prepare()
+    return _put_needs_first(chained_needs)
+
+
+def _put_needs_first(needs: Needs) -> Needs:
+    """Move each step before the first one that needs it. The others keep their order, which is their priority."""
+    ordered_needs: dict[str, tuple[str, ...]] = {}
+
+    def add_step(step_id: str) -> None:
+        if step_id not in ordered_needs:
+            for need in needs[step_id]:
+                add_step(need)
+            ordered_needs[step_id] = needs[step_id]
+
+    for step_id in needs:
+        add_step(step_id)
+    return ordered_needs
+
+
+def _list_dependants(needs: Needs, step_ids: Collection[str]) -> set[str]:
+    """The steps that need one of these, directly or indirectly."""
+    dependants: set[str] = set()
+    for step_id, own_needs in needs.items():
+        if any(need in step_ids or need in dependants for need in own_needs):
+            dependants.add(step_id)
+    return dependants
+
+
+async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
+    """Wait until the release's node may stop. Return None then, else the result of the step. Raises BevelError."""
+    stops = ctx.schedule.stops
+    node = stops.find_node(step.id) if stops and ctx.decisions[step.id].records else None
+    if stops is None or node is None:
+        return None
+    reasons: list[str] = []
+    try:
+        if await ctx.cancel.unless_stopped(_report(ctx, step.id, node, stops.wait_for_turn(node), reasons)):
+            return None
+    except asyncio.CancelledError:
+        if not ctx.cancel.expired:
+            raise
+    if ctx.cancel.expired and reasons:
+        remedy = "Bring the missing nodes back, then run the same command again. `bevel-tui diagnose` finds the cause."
+        return Result("timed-out", f"the run reached its time limit. {reasons[-1]}", remedy)
+    return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped before its node's turn")
+
+
+async def wait_for_removals(run: Run, ctx: RunContext) -> None:
+    """Wait until the ledger can do without the nodes that leave it. Raises BevelError."""
+    stops = ctx.schedule.stops
+    if stops is None:
+        return
+    for node in _list_leaving_nodes(run):
+        reports = stops.wait_for_removal(node, list_services(ctx.network))
+        await ctx.cancel.unless_stopped(_report(ctx, None, node, reports, []))
+
+
+async def _report(
+    ctx: RunContext, step_id: str | None, node: LedgerNode, reports: AsyncIterator[StopReport], reasons: list[str]
+) -> bool:
+    """Emit the reports, and add those of waits to `reasons`. Return True at their end."""
+    async for report in reports:
+        if report.kind != "pauses":  # the run has announced those among its effects
+            ctx.emit(Notice(level="warning", step=step_id, cluster=node.cluster, text=report.text))
+        if report.kind == "waits":
+            reasons.append(report.text)
+            if step_id is not None:
+                ctx.emit(StepWaiting(step=step_id, cluster=node.cluster, waiting_for=("the ledger to spare its node",)))
+    return True

@@ -1,0 +1,191 @@
+"""Logs of a release's containers: read as evidence for the diagnosis, and reported as events."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
+
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, select_error_lines
+from bevel_tui.diagnosis.object_fields import containers
+from bevel_tui.operations.deploy.install.job_errors import JobErrors
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload, uid_of
+from bevel_tui.records.events import LogLine, Notice
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.records.objects import Object
+from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.steps import ObjectRef
+
+_LOG_LINES = 40
+#: seconds between two reads of the logs of running containers
+_LOOK_EVERY = 2.0
+_NUMBERS = re.compile(r"[0-9a-f]{8,}|\d+")
+
+
+def count_overlap(before: tuple[str, ...], now: tuple[str, ...]) -> int:
+    """Return the number of first lines of `now` that are also the last lines of `before`, because the tail of a log was
+    read twice."""
+    for length in range(min(len(before), len(now)), 0, -1):
+        if before[-length:] == now[:length]:
+            return length
+    return 0
+
+
+class _EndedContainer(NamedTuple):
+    """A container whose log is to be read.
+
+    - `restarts`: the kubelet runs it again, so that this log is the previous one
+    - `failed`: it ended with an error of its own
+    - `job`: the name of its Job, if this step started it
+    """
+
+    namespace: str
+    pod: str
+    name: str
+    restarts: bool
+    failed: bool
+    job: str | None
+
+
+@dataclass(slots=True)
+class ReleaseLogs:
+    """The logs of one release during its step."""
+
+    objects: ReleaseObjects
+    #: errors of the release's Jobs over all attempts
+    job_errors: JobErrors = field(default_factory=JobErrors)
+    #: the last lines that were read, by ``namespace/pod/container``
+    _reported: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    #: log lines that were reported as the cause of a problem, without their numbers
+    _causes: set[str] = field(default_factory=set)
+    #: the last line of a Job that waits for the ledger
+    _progress: str = ""
+    _followed_at: float = float("-inf")
+
+    async def fetch(self, snapshot: ClusterSnapshot) -> bool:
+        """Read the logs of this release's containers. Return True if there is new evidence.
+
+        Failed containers are read once per restart. In Jobs successful ones are read too, because their pods are
+        deleted. Running ones are read while a user watches the step.
+        """
+        await self._follow_running(snapshot)
+        ctx, cluster = self.objects.ctx, self.objects.step.cluster
+        ended_containers = self._find_ended_containers(snapshot)
+        for container in ended_containers:
+            source = f"{container.namespace}/{container.pod}/{container.name}"
+            lines = await self._read(container.namespace, container.pod, container.name, previous=container.restarts)
+            if container.failed and not container.restarts and await self._has_restarted(container):
+                # that was the log of the new attempt, which does not tell why the first one failed
+                lines = await self._read(container.namespace, container.pod, container.name, previous=True)
+            if lines and container.failed:
+                ctx.logs.lines.setdefault(cluster, {})[source] = lines
+            if container.job is not None:
+                now = asyncio.get_running_loop().time()
+                self.job_errors.ended(container.job, container.name, lines, now, failed=container.failed)
+            self._report(source, lines, "problem" if container.failed else "output")
+        return any(container.failed for container in ended_containers)
+
+    def _find_ended_containers(self, snapshot: ClusterSnapshot) -> list[_EndedContainer]:
+        """Return the containers that have ended since the last call, and whose logs matter."""
+        fetched = self.objects.ctx.logs.fetched
+        own_workloads = self.objects.own_workloads(hooks=True)
+        watched_workloads = own_workloads | self.objects.needed_workloads(partly=True)
+        ended_containers = []
+        for pod in snapshot.of("Pod"):
+            workload = find_workload(snapshot, pod, "Pod")
+            is_own_job = workload in own_workloads and workload[1] == "Job" and uid_of(pod) not in self.objects.history
+            for name, entry in containers(pod):
+                state, last_state = entry.get("state") or {}, entry.get("lastState") or {}
+                end = state.get("terminated") or last_state.get("terminated")
+                key = (uid_of(pod), name, int(entry.get("restartCount") or 0))
+                if not end or key in fetched:
+                    continue
+                # a program that was ended together with its pod does not explain the failure
+                failed = bool(end.get("exitCode")) and not is_being_deleted(pod)
+                if not is_own_job and not (failed and workload in watched_workloads):
+                    continue
+                fetched.add(key)
+                ended_containers.append(
+                    _EndedContainer(
+                        namespace=pod["metadata"]["namespace"],
+                        pod=pod["metadata"]["name"],
+                        name=name,
+                        restarts=not state.get("terminated"),
+                        failed=failed,
+                        job=workload[2] if is_own_job else None,
+                    )
+                )
+        return ended_containers
+
+    async def _follow_running(self, snapshot: ClusterSnapshot) -> None:
+        """Report the output of running containers while a user watches this step, and what a long Job waits for."""
+        step, control, now = self.objects.step, self.objects.ctx.control, asyncio.get_running_loop().time()
+        is_watched = control is not None and control.watched == step.id
+        if not (is_watched or step.waits_up_to) or now - self._followed_at < _LOOK_EVERY:
+            return
+        self._followed_at = now
+        own_workloads = self.objects.own_workloads(hooks=True)
+        for pod in snapshot.of("Pod"):
+            if find_workload(snapshot, pod, "Pod") not in own_workloads:
+                continue
+            meta = pod["metadata"]
+            for name, entry in containers(pod):
+                if (entry.get("state") or {}).get("running"):
+                    lines = await self._read(meta["namespace"], meta["name"], name)
+                    if is_watched:
+                        self._report(f"{meta['namespace']}/{meta['name']}/{name}", lines, "output")
+                    if step.waits_up_to and lines and lines[-1] != self._progress:
+                        self._progress = lines[-1]
+                        text = remove_escape_codes(lines[-1])
+                        self.objects.ctx.emit(
+                            Notice(step=step.id, cluster=step.cluster, text=text, code="job-progress")
+                        )
+
+    async def _has_restarted(self, container: _EndedContainer) -> bool:
+        """Whether a container that had ended runs again. A kubelet restarts it at once after its first failure."""
+        client = self.objects.ctx.access(self.objects.step).client
+        try:
+            pod: Object | None = await client.get(ObjectRef("v1", "Pod", container.pod, container.namespace))
+        except ApiError:
+            return False
+        entries = containers(pod) if pod is not None else ()
+        return any(name == container.name and "running" in (entry.get("state") or {}) for name, entry in entries)
+
+    async def _read(self, namespace: str, pod: str, container: str, *, previous: bool = False) -> tuple[str, ...]:
+        try:
+            client = self.objects.ctx.access(self.objects.step).client
+            return await client.logs(namespace, pod, container, previous=previous, tail=_LOG_LINES)
+        except ApiError:
+            return ()  # logs are optional evidence
+
+    def report_failure(self, snapshot: ClusterSnapshot, finding: Finding) -> None:
+        """Report the logs behind a permanent problem as events, because the pods may be gone already."""
+        if finding.kind == "Job":
+            prefix = f"{finding.namespace}/{finding.name}-"
+        elif finding.kind == "Pod":
+            prefix = f"{finding.namespace}/{finding.name}/"
+        else:
+            return
+        for source, lines in snapshot.logs.items():
+            if source.startswith(prefix):
+                self._report(source, lines, "problem")
+
+    def _report(self, source: str, lines: tuple[str, ...], content_kind: Literal["problem", "output"]) -> None:
+        """Report the new lines of a log, which is read repeatedly."""
+        former_lines = self._reported.get(source, ())
+        if former_lines == lines:
+            return
+        self._reported[source] = lines
+        new_lines = lines[count_overlap(former_lines, lines) :]
+        error_lines = set(select_error_lines(new_lines)) if content_kind == "problem" else set()
+        step = self.objects.step
+        for line in map(remove_escape_codes, new_lines):
+            line_without_numbers = _NUMBERS.sub("0", line)  # a retry repeats its error with other times and ports
+            is_cause = line.rstrip() in error_lines and line_without_numbers not in self._causes
+            if is_cause:
+                self._causes.add(line_without_numbers)
+            kind: Literal["problem", "output"] = "problem" if is_cause else "output"
+            self.objects.ctx.emit(LogLine(step=step.id, cluster=step.cluster, source=source, text=line, about=kind))

@@ -1,0 +1,164 @@
+"""The objects of one release, and of the releases that it needs, as the watches report them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from bevel_tui.clusters.object_watches import ObjectCache
+from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_complete
+from bevel_tui.records.objects import Object, get_namespace
+from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+#: namespace, kind and name of a rendered object
+Workload = tuple[str | None, str, str]
+
+_ALWAYS = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim")
+_PRODUCED = ("Secret", "ConfigMap")
+
+
+def awaited_objects(step: ReleaseStep, refs: Iterable[ObjectRef]) -> tuple[ObjectRef, ...]:
+    """Return the objects of a release to wait for, and those of earlier releases that its step also waits for."""
+    return (*(ref for ref in refs if ref not in step.later), *step.awaits)
+
+
+def find_workload(snapshot: ClusterSnapshot, obj: Object, kind: str) -> Workload:
+    """Return the rendered object to which an object belongs."""
+    return (get_namespace(obj), *workload_of(snapshot, obj, kind))
+
+
+def uid_of(obj: Object) -> str:
+    """Return the uid of an object."""
+    return str(obj["metadata"].get("uid"))
+
+
+@dataclass(slots=True)
+class ReleaseObjects:
+    """`targets` are the release's objects without hooks, `hooks` the objects of its hooks. Both are in its namespace,
+    except cluster-scoped ones."""
+
+    ctx: RunContext
+    step: ReleaseStep
+    targets: tuple[ObjectRef, ...] = ()
+    hooks: tuple[ObjectRef, ...] = ()
+    #: uids of Jobs and Pods from before this step, whose failures are ignored
+    history: frozenset[str] = frozenset()
+    _needed: dict[bool, frozenset[Workload]] = field(default_factory=dict)
+    #: the namespaces of needed releases
+    _other_boards: tuple[ObjectCache, ...] = ()
+
+    @classmethod
+    def of(cls, ctx: RunContext, step: ReleaseStep) -> ReleaseObjects:
+        """Return the objects that the plan expects of `step`."""
+        targets = awaited_objects(step, (item.ref for item in step.expects if not item.hook))
+        return cls(ctx, step, targets, tuple(item.ref for item in step.expects if item.hook))
+
+    @property
+    def board(self) -> ObjectCache:
+        """The watched objects in the release's namespace."""
+        return self.ctx.tools.watcher.board(self.step.cluster, self.ctx.access(self.step).client, self.step.namespace)
+
+    @property
+    def cluster_board(self) -> ObjectCache:
+        """The watched cluster-scoped objects."""
+        return self.ctx.tools.watcher.board(self.step.cluster, self.ctx.access(self.step).client, None)
+
+    async def follow(self, parts: Iterable[ObjectRef] = ()) -> None:
+        """Start the watches, and return when the existing objects are known. Raises ApiError (403...).
+
+        `parts` are objects that other steps wait for.
+        """
+        parts = tuple(parts)
+        kinds = {ref.kind for ref in (*self.targets, *self.hooks) if ref.namespace and has_readiness_rule(ref.kind)}
+        kinds |= {product.ref.kind for product in self.step.produces if product.ref.kind in _PRODUCED}
+        cluster_kinds = {ref.kind for ref in self.targets if ref.namespace is None and has_readiness_rule(ref.kind)}
+        needs_classes = any(ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for ref in self.targets)
+        needs_classes = needs_classes or any(ref.kind == "StorageClass" for ref in parts)
+        await asyncio.gather(
+            self.board.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
+            self.cluster_board.follow((*cluster_kinds, *(("StorageClass",) if needs_classes else ()))),
+        )
+        for board, needed_kinds in ((self.board, kinds), (self.cluster_board, cluster_kinds)):
+            for kind in needed_kinds:
+                if kind in board.errors:
+                    raise board.errors[kind]
+
+    def check_watches(self) -> None:
+        """Raise ApiError if a watch has failed, unless its objects are optional evidence."""
+        needed_kinds = {ref.kind for ref in self.targets if has_readiness_rule(ref.kind)}
+        for board in (self.board, self.cluster_board):
+            for kind, error in board.errors.items():
+                if error.status != 403 or kind in needed_kinds:
+                    raise error
+
+    def remember_history(self) -> None:
+        """Record the existing Jobs and Pods as history. Call this before changes."""
+        existing_objects = self.board.objects()
+        self.history = frozenset(uid_of(obj) for kind in ("Job", "Pod") for obj in existing_objects.get(kind, ()))
+
+    def find(self, ref: ObjectRef) -> Object | None:
+        """Return the last observed state of an object, or None."""
+        return (self.cluster_board if ref.namespace is None else self.board).get(ref.kind, ref.name)
+
+    def take_snapshot(self) -> ClusterSnapshot:
+        """Return all watched objects, and the logs of failed containers."""
+        boards = (self.board, self.cluster_board, *self._other_boards)
+        log_lines = self.ctx.logs.lines.get(self.step.cluster, {})
+        return self.ctx.tools.watcher.snapshot(self.step.cluster, boards, log_lines)
+
+    def own_workloads(self, *, hooks: bool) -> frozenset[Workload]:
+        """Return the objects of this release, with or without those of its hooks."""
+        refs = (*self.targets, *self.hooks) if hooks else self.targets
+        return frozenset((ref.namespace, ref.kind, ref.name) for ref in refs)
+
+    def needed_workloads(self, *, partly: bool) -> frozenset[Workload]:
+        """Return the objects of the releases in this cluster that this one needs.
+
+        With `partly`, this includes releases of which it needed only a part, and whose failure may not affect it.
+        """
+        if partly not in self._needed:
+            refs = {item.ref for step in self._needed_releases(partly) for item in step.expects if not item.hook}
+            self._needed[partly] = frozenset(
+                (ref.namespace, ref.kind, ref.name) for ref in refs if has_readiness_rule(ref.kind)
+            )
+        return self._needed[partly]
+
+    def _needed_releases(self, partly: bool) -> Iterable[ReleaseStep]:
+        needed_releases = []
+        visited = set() if partly else {wait.step for wait in self.step.waits if wait.early}
+        names = list(self.step.needs)
+        while names:
+            step = self.ctx.progress.steps.get(names.pop())
+            if step is None or step.cluster != self.step.cluster or step.id in visited:
+                continue
+            visited.add(step.id)
+            names += step.needs
+            if isinstance(step, ReleaseStep):
+                needed_releases.append(step)
+        return needed_releases
+
+    async def watch_needed_releases(self) -> None:
+        """Watch the pods of needed releases in other namespaces, if permitted. Repeated calls have no effect."""
+        if self._other_boards:
+            return
+        namespaces = {name for name, _, _ in self.needed_workloads(partly=True) if name} - {self.step.namespace}
+        client = self.ctx.access(self.step).client
+        self._other_boards = tuple(
+            self.ctx.tools.watcher.board(self.step.cluster, client, name) for name in sorted(namespaces)
+        )
+        await asyncio.gather(*(board.follow(("Pod", "Event", "StatefulSet")) for board in self._other_boards))
+
+    def find_missing_products(self) -> tuple[ObjectRef, ...]:
+        """Return the Secrets and ConfigMaps that the release's Jobs have not created, or not completely."""
+        return tuple(
+            product.ref
+            for product in self.step.produces
+            if product.ref.kind in _PRODUCED
+            and product.ref.namespace == self.step.namespace
+            and product.ref.kind not in self.board.errors
+            and not is_complete(product, self.board.get(product.ref.kind, product.ref.name))
+        )

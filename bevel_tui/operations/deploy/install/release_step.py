@@ -1,0 +1,130 @@
+"""Installation of one release, and the wait until it is ready.
+
+Helm only applies the objects; bevel-tui observes their state in the cluster. It also watches while Helm runs hooks, so
+that a hook that cannot succeed ends the step before Helm's timeout.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+
+from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
+from bevel_tui.operations.deploy.install.apply_release import apply_release
+from bevel_tui.operations.deploy.install.node_turns import wait_for_turn
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
+from bevel_tui.operations.deploy.install.returning_validators import take_ledger
+from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
+from bevel_tui.operations.deploy.install.wait_for_return import wait_for_return
+from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result
+from bevel_tui.plan.decide import gateway_users, loss_gate
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.shell import helm
+
+#: seconds of the step's timeout that are not passed to Helm as the timeout for hooks
+_MARGIN = 10.0
+#: seconds added to Helm's timeout if the user may extend the step's timeout, so that the step's own deadline applies
+_EXTENDABLE = 86400.0
+#: seconds for hooks in a step without a timeout
+_HOOK_TIMEOUT = 900
+
+
+async def perform(ctx: RunContext, step: ReleaseStep, hold: Hold, budget: float | None) -> Result:
+    """Carry out the decision and wait until the release is ready. `budget` is in seconds. Raises ApiError or BevelError."""
+    deadline = None if budget is None else asyncio.get_running_loop().time() + budget
+    decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
+    if decision.action == "refuse":
+        return _refusal_result(ctx, step, decision)
+    if decision.action == "none" and decision.ready:
+        return Result("unchanged")
+    ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
+    if ledger_result is not None:
+        return ledger_result
+    step = decision.form or decision.uncorrected or step
+    waiting = ReleaseWait.of(ctx, step)
+    if decision.action == "install":
+        later = {product.ref: product.awaited for product in step.produces}
+        waiting.parts = ReleaseParts(tuple(ctx.schedule.parts.get(step.id, ())), hold, later)
+        waiting.parts.reached("begun")
+    await waiting.follow()
+    if decision.action != "none":
+        failure = await _install(ctx, step, decision, waiting, deadline)
+        if failure is not None:
+            return failure
+    hold.release()
+    waiting.parts.reached("applied")
+    return await _wait_until_ready(ctx, step, decision, waiting)
+
+
+def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:
+    """Return the decision, made again if followed files have changed in this run."""
+    if decision.action != "none" or decision.ready or decision.digest is not None or decision.located is None:
+        return decision
+    if ctx.handoffs.followed_files(step.id) == decision.files:
+        return decision
+    repair = TABLE["different", hooks_of(step.expects)]
+    return replace(decision, action=repair.action, cause=repair.cause, repair=repair)
+
+
+async def _install(
+    ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, deadline: float | None
+) -> Result | None:
+    """Let Helm install, upgrade or repair the release. Return None if it succeeds, else the result of the step."""
+    if not await wait_for_names(ctx, step):
+        return Result("cancelled", "stopped while waiting for names to resolve inside the cluster")
+    if (unfinished := await wait_for_turn(ctx, step)) is not None:
+        return unfinished
+    hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
+    ctx.effects.changed.add(step.id)
+    await wait_for_deleted_objects(ctx, step, waiting, repaired=decision.action == "repair")
+    if decision.action == "install":
+        ctx.effects.created.add(step.id)
+        if await ctx.evaluate(lambda now: now.running.has_data(step)):
+            ctx.effects.inherited.add(step.id)
+    access, changes = ctx.access(step), []
+    if decision.repair is not None and decision.repair.uninstall:
+        steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]
+        changes.append(await ctx.evaluate(lambda now: gateway_users.describe_reinstallation(now.running, step, steps)))
+    with loss_gate.issue_permit(changes).use(step.id, access.context, step.namespace):
+        return await apply_release(ctx, step, decision, waiting, hook_timeout)
+
+
+def _choose_hook_timeout(deadline: float | None, *, extendable: bool) -> int:
+    """Return the seconds that Helm may wait for hooks."""
+    if deadline is None:
+        return _HOOK_TIMEOUT
+    seconds_left = deadline - asyncio.get_running_loop().time() - _MARGIN
+    if extendable:
+        seconds_left += _EXTENDABLE
+    return max(10, int(seconds_left))
+
+
+async def _wait_until_ready(ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait) -> Result:
+    """Wait for the release's objects, and for consensus if its node is changed in turn with others."""
+    verdict = await waiting.until()
+    if verdict.ready and decision.action != "none" and step.id in ctx.schedule.in_turn:
+        verdict = await wait_for_return(ctx, step, waiting)
+    if verdict.cause is not None:
+        finding = waiting.named(verdict.cause)
+        return Result("failed", finding.cause, finding.remedy)
+    if not verdict.ready:
+        return Result("cancelled", "stopped while waiting for its objects; Helm had finished")
+    return Result("unchanged" if decision.action == "none" else "ok")
+
+
+def _refusal_result(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Result:
+    context = ctx.access(step).context
+    message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.cause}."
+    if decision.repair is not TABLE["unknown", "none"]:
+        return Result("failed", message, "Change the preset as shown, then run the same command again.")
+    return Result(
+        "failed",
+        message,
+        f"Check the release status: {helm(context, step.namespace)} status {step.release}; "
+        "after ten minutes, bevel-tui treats a pending operation as interrupted.",
+    )

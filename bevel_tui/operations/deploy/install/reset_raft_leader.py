@@ -1,0 +1,75 @@
+"""Let a leader forget the blocks that a returning node has lost.
+
+In Raft, the leader remembers which blocks each node has. A node that returns with an empty volume, or with an older copy,
+cannot follow such a leader and ends with an error each time. A leader that has started since then asks the node for its
+blocks. So the other nodes are restarted, one at a time, before the node returns. While most nodes run, this only delays
+transactions.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.clusters.nodes.node_control import NodePods, delete_pods, read_pods, wait_until_working
+from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
+from bevel_tui.operations.deploy.run.returning_nodes import ForgottenLedgers
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.objects import get_name
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.shell import kubectl
+
+#: seconds until a restarted node must take part again
+_PATIENCE = 300.0
+
+
+async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: ReleaseStep) -> Result | None:
+    """Restart the other nodes before `step` returns, once in a run. Return None if it may return. Raises ApiError."""
+    sets = {ref for node in ledgers.returning if node.cluster == step.cluster for ref in list_consensus_sets(node)}
+    if step not in ledgers.returning and sets.isdisjoint(step.stores_in):
+        return None
+    async with ledgers.lock:
+        if ledgers.forgotten:
+            return None
+        names = ", ".join(node.release for node in ledgers.returning)
+        foreign_names = [node.release for node in ledgers.others if not node.managed]
+        if foreign_names:
+            text = (
+                f"{names} lost blocks that the leader expects. Ask the other operators to restart "
+                f"{', '.join(foreign_names)}, one at a time, if {names} stops with an error."
+            )
+            ctx.emit(Notice(level="warning", step=step.id, cluster=step.cluster, text=text))
+        for other_node in ledgers.others:
+            if other_node.managed and (ended := await _restart_node(ctx, step, other_node, names)) is not None:
+                return ended
+        ledgers.forgotten = True
+        for crashed in ledgers.crashed:  # it would wait for minutes until its next start
+            await delete_pods(ctx.access(crashed), await read_pods(_find_pods(ctx, crashed)))
+    return None
+
+
+def _find_pods(ctx: RunContext, step: ReleaseStep) -> NodePods:
+    replicas = dict.fromkeys(list_consensus_sets(step), 1)
+    return NodePods(ctx.access(step), str(step.namespace), step.release, replicas, step.chart)
+
+
+async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseStep, names: str) -> Result | None:
+    """Restart a node and wait until it takes part in consensus again."""
+    node = _find_pods(ctx, other_node)
+    pods = await read_pods(node)
+    if not pods:
+        return None
+    text = f"bevel-tui is restarting {node.name} so that no leader expects the blocks that {names} lost."
+    ctx.emit(Notice(step=step.id, cluster=other_node.cluster, text=text))
+    former_uids = await delete_pods(node.access, pods)
+    awaited = tuple(f"Pod {get_name(pod)} in {other_node.cluster} to take part in consensus again" for pod in pods)
+    ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=awaited))
+    try:
+        await ctx.cancel.unless_stopped(wait_until_working(node, _PATIENCE, former_uids))
+    except BevelError:
+        return Result(
+            "failed",
+            f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",
+            f"Find the cause, then deploy again: {kubectl(node.access.context, node.namespace)} logs {get_name(pods[0])}",
+        )
+    return Result("cancelled", f"stopped while {node.name} was restarting") if ctx.cancel.stopping.is_set() else None

@@ -1,0 +1,45 @@
+"""Restart the validators of a ledger that stays stopped after this run has brought its missing validators back.
+
+The Job that admits validators needs blocks, so it cannot wait for the checks, which end grown timeouts in all other cases
+(`operations.deploy.probe.grown_rounds`). The run itself knows that the quorum was lost.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.nodes.node_roles import reports_consensus
+from bevel_tui.operations.deploy.probe.grown_rounds import list_validators, locate_pod, restart_validators, wait_until
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.running.node_roles import find_consensus_container
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.steps import ReleaseStep
+
+
+async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
+    """Reset the timers if `step` is the first to need blocks from returned validators. Returns a result if the user stops the run.
+
+    Raises ApiError.
+    """
+    describe_timers = platform(ctx.network.platform.type).checks().round_timers
+    if describe_timers is None or step.release != (timers := describe_timers(ctx.network)).release:
+        return None
+    validators = list_validators(ctx)
+    returned = [node for node in validators if node.managed and not ctx.decisions[node.id].records]
+    if not returned or returned[0].organization != step.organization:
+        return None
+
+    async def has_blocks() -> bool:
+        return any(await gather_all(_has_logged_block(ctx, node) for node in returned))
+
+    had_lost_quorum = 0 < len(validators) - len(returned) < timers.needed_validators
+    if not had_lost_quorum or await wait_until(ctx, has_blocks, timers.pause):
+        return None
+    await restart_validators(ctx, step, validators, has_blocks)
+    return Result("cancelled", "stopped while the ledger made no blocks") if ctx.cancel.stopping.is_set() else None
+
+
+async def _has_logged_block(ctx: RunContext, node: ReleaseStep) -> bool:
+    client, container = ctx.access(node).client, find_consensus_container(node.chart)
+    pod = await client.get(locate_pod(node))
+    return pod is not None and container is not None and await reports_consensus(client, pod, container)

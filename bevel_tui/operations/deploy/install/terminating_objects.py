@@ -1,0 +1,103 @@
+"""Waits for objects that are still being deleted when a run starts.
+
+After a removal, namespaces still end their pods, and gateways' Services wait until the provider removes their load
+balancer. Objects that are applied to a namespace in deletion disappear with it, so the run waits.
+CustomResourceDefinitions need more than waiting (`terminating_crds`).
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.operations.deploy.install import terminating_crds
+from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted
+from bevel_tui.records.objects import get_status
+from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
+
+#: seconds that a run waits for the deletion of a namespace; its pods may take 30 s to end
+PATIENCE = 60.0
+#: finalizers of Kubernetes' own controllers, which remove them (``foo.example.com/bar in 1 resource instances``)
+_OWN = re.compile(r"^(?:kubernetes\.io/|[a-z]+\.kubernetes\.io/|foregroundDeletion|orphan)")
+
+
+def is_deletion_blocked(namespace: Mapping[str, Any]) -> bool:
+    """Whether the deletion of a namespace depends on a controller that may never act. The run does not wait for it."""
+    for condition in get_status(namespace).get("conditions") or ():
+        if condition.get("status") != "True":
+            continue
+        if condition.get("type") in {
+            "NamespaceDeletionDiscoveryFailure",
+            "NamespaceDeletionGroupVersionParsingFailure",
+        }:
+            return True
+        if condition.get("type") == "NamespaceFinalizersRemaining":
+            _, _, names = str(condition.get("message") or "").partition("finalizers remaining: ")
+            if not all(_OWN.match(name.strip()) for name in names.split(",")):
+                return True
+    return False
+
+
+async def wait_for_namespaces(ctx: RunContext) -> None:
+    """Wait until the plan's namespaces that are being deleted are gone. Raises BevelError.
+
+    The state of their objects is no basis for decisions. Namespaces whose deletion is blocked are skipped.
+    """
+    await gather_all(
+        _wait_for_namespace(ctx, step)
+        for step in ctx.plan.steps
+        if isinstance(step, NamespaceStep) and step.managed and step.cluster in ctx.clusters
+    )
+
+
+async def _wait_for_namespace(ctx: RunContext, step: NamespaceStep) -> None:
+    client = ctx.access(step).client
+    ref = ObjectRef("v1", "Namespace", str(step.namespace))
+    namespace = await evaluate_in(client, lambda running: running.get(client.context, ref))
+    if namespace is None or not is_being_deleted(namespace) or is_deletion_blocked(namespace):
+        return
+    text = f"Namespace {step.namespace} is still being deleted. The run will start when the deletion is complete."
+    ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+    with contextlib.suppress(ApiError):  # a user who may not watch namespaces does not wait for them
+        await ctx.cancel.unless_stopped(until_gone(client, ref, is_deletion_blocked), PATIENCE)
+
+
+async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, *, repaired: bool) -> None:
+    """Wait until those objects of a release that are being deleted are gone. Raises ApiError.
+
+    `repaired` means that some of them may be of kinds that are not watched.
+    """
+    client = ctx.access(step).client
+    going = await terminating_crds.definitions_being_deleted(client, step)
+    planned_refs = [ref for ref in _objects_without_hooks(step) if ref.kind != "CustomResourceDefinition"]
+    doomed_refs = [
+        ref
+        for ref in planned_refs
+        if has_readiness_rule(ref.kind) and is_being_deleted(waiting.objects.board.get(ref.kind, ref.name))
+    ]
+    unwatched_refs = [ref for ref in planned_refs if repaired and not has_readiness_rule(ref.kind)]
+    unwatched_objects = await gather_all(client.get(ref) for ref in unwatched_refs)
+    other_refs = (
+        *doomed_refs,
+        *(ref for ref, obj in zip(unwatched_refs, unwatched_objects, strict=True) if is_being_deleted(obj)),
+    )
+    if not going and not other_refs:
+        return
+    waiting_for = tuple(f"{ref.kind} {ref.name} to be deleted" for ref in (*going, *other_refs))
+    ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
+    await gather_all(
+        [terminating_crds.wait_until_deleted(client, going), *(until_gone(client, ref) for ref in other_refs)]
+    )
+
+
+def _objects_without_hooks(step: ReleaseStep) -> Iterable[ObjectRef]:
+    return (item.ref for item in step.expects if not item.hook)

@@ -1,0 +1,84 @@
+"""Wait for other operators: for a step that one of their bundles reports, or for the content of a bundle."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+
+from bevel_tui.clusters.object_watches import ObjectCache
+from bevel_tui.clusters.state.received_bundles import ReceivedContent
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.ownership import run_needs, senders
+from bevel_tui.records.events import StepWaiting
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.steps import HandoffStep, Step
+
+
+async def perform(ctx: RunContext, step: Step) -> Result:
+    """Wait until the owner's bundle reports the step as done, unless all dependent steps are already done.
+
+    Raises ApiError.
+    """
+    decisions = [ctx.decisions.get(dependant.id) for dependant in ctx.handoffs.awaited_steps[step.id]]
+    if all(decision is not None and decision.action == "none" and decision.ready for decision in decisions):
+        return Result("unchanged")
+    if step.id in ctx.handoffs.inbox.received.done:
+        return Result("unchanged")
+    if await wait_for_content(ctx, step, lambda received: step.id in received.done):
+        return Result("ok")
+    return Result("cancelled", f"stopped while waiting for the bundle from {' or '.join(senders(ctx.network, step))}")
+
+
+#: seconds after which the content is read again even if no watch reported a change
+_PATIENCE = 10.0
+
+
+async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[ReceivedContent], bool]) -> bool:
+    """Wait until the content that a step needs is imported. Return False if the run stops. Raises ApiError."""
+    if there(ctx.handoffs.inbox.received):
+        return True
+    boards = [ctx.tools.watcher.board(name, access.client, HOME) for name, access in ctx.clusters.items()]
+    await asyncio.gather(*(board.follow(("ConfigMap",)) for board in boards))
+    reported = False
+    anyway = True
+    while not ctx.cancel.stopping.is_set():
+        stamps = tuple(board.stamp for board in boards)
+        await ctx.handoffs.inbox.look(stamps, anyway=anyway)
+        if there(ctx.handoffs.inbox.received):
+            return True
+        if not reported:
+            reported = True
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=_describe_wait(ctx, step)))
+        anyway = not await _wait_for_change(ctx, boards, stamps)
+    return False
+
+
+async def _wait_for_change(ctx: RunContext, boards: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
+    """Wait until a board changes (True), or the run stops or `_PATIENCE` ends (False)."""
+    waits: list[asyncio.Future[object]] = [
+        asyncio.ensure_future(board.changed(stamp, _PATIENCE)) for board, stamp in zip(boards, stamps, strict=True)
+    ]
+    waits.append(asyncio.ensure_future(ctx.cancel.stopping.wait()))
+    try:
+        await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for wait in waits:
+            wait.cancel()
+        await asyncio.gather(*waits, return_exceptions=True)
+    return tuple(board.stamp for board in boards) != stamps
+
+
+def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
+    """Describe the missing bundle and its sender, and the bundles that the sender still needs from this operator."""
+    names = senders(ctx.network, step)
+    content = f"with {step.source.kind} {step.source.name}" if isinstance(step, HandoffStep) else f"{step.id} to finish"
+    sentences = [f"a bundle from {' or '.join(names)} ({content}): bevel-tui handoff import FILE"]
+    needed_steps = [
+        ctx.progress.steps[name] for name in run_needs(ctx.plan.steps)[step.id] if name in ctx.progress.steps
+    ]
+    gave = {name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers}
+    sentences += [
+        f"{name} needs your bundle first: bevel-tui handoff export --for {name}" for name in sorted(gave & {*names})
+    ]
+    return tuple(sentences)

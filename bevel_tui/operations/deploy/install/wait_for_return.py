@@ -1,0 +1,51 @@
+"""Wait until a restarted node takes part in the ledger again. Its pod is ready long before that."""
+
+from __future__ import annotations
+
+import asyncio
+
+from bevel_tui.clusters.nodes.node_control import NodePods, list_silent_pods, read_pods
+from bevel_tui.clusters.nodes.node_roles import (
+    find_consensus_container,
+    find_endorser,
+    list_consensus_sets,
+)
+from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait, WaitResult
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.records.events import StepWaiting
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.steps import ReleaseStep
+
+#: seconds between two reads of a log
+_AGAIN = 1.0
+
+
+async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> WaitResult:
+    """Wait until the new pods report that they take part in consensus, or those of a peer that they have started. Raises ApiError."""
+    is_voter = find_consensus_container(step.chart) is not None
+    goal = "take part in consensus" if is_voter else "endorse transactions"
+    sets = list_consensus_sets(step) or [item.ref for item in step.expects if item.ref.kind == "StatefulSet"]
+    node = NodePods(ctx.access(step), str(step.namespace), step.release, dict.fromkeys(sets, 1), step.chart)
+    loop = asyncio.get_running_loop()
+    began, is_reported = loop.time(), False
+    while is_voter or find_endorser(step.chart) is not None:
+        # the step itself does not wait for these; they are read first, so that the list has their new pods
+        later_sets = [(ref, await node.access.client.get(ref)) for ref in sets if ref in step.later]
+        unready = [f"{ref.name}-0" for ref, obj in later_sets if judge_readiness(ref.kind, obj).state != "ready"]
+        # list the pods again, because the watch of pods can be later than that of StatefulSets
+        new_pods = [pod for pod in await read_pods(node) if str(pod["metadata"]["uid"]) not in waiting.objects.history]
+        silent = unready or await list_silent_pods(node.access.client, step.chart, new_pods, loop.time() - began)
+        if not silent:
+            break
+        if not is_reported:
+            awaited_pods = tuple(f"Pod {name} to {goal} again" for name in silent)
+            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=awaited_pods))
+            is_reported = True
+        if await ctx.cancel.pause(_AGAIN):
+            return WaitResult()
+        verdict = await waiting.until()
+        if not verdict.ready:
+            return verdict
+    if ctx.schedule.stops is not None:
+        ctx.schedule.stops.note_return(step.id)
+    return WaitResult(ready=True)

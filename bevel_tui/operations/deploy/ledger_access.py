@@ -1,0 +1,179 @@
+"""The ways to a ledger for a platform's reader and contracts: gateways and short-lived pods, as in `bevel-tui check`."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
+from typing import Any, cast
+
+from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
+from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
+from bevel_tui.clusters.kube.client import ApiError, KubeClient, ref_of
+from bevel_tui.clusters.kube.port_forward import forward_port
+from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.clusters.pod_lines import follow_pod_lines
+from bevel_tui.clusters.secret_references import read_secret
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
+from bevel_tui.plan.running.ledger_members import LedgerMembers
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess, PodUnavailable
+from bevel_tui.platforms.common.pod_commands import PodCommand
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.checks import SOCKETS
+from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.labels import FOR_CONTRACTS, network_labels
+from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
+
+
+class ClusterLedger(ClusterPods):
+    """Implements `ContractAccess` for connected clusters. `unwanted` is the reason why the user wants no pods, or empty."""
+
+    def __init__(
+        self, network: Network, plan: PlanLike, clusters: Mapping[str, ConnectedCluster], unwanted: str = ""
+    ) -> None:
+        super().__init__(network, clusters, unwanted)
+        self._plan = plan
+        self._sockets = asyncio.Semaphore(SOCKETS)
+
+    @property
+    def network(self) -> Network:
+        """The network with the defaults, the version and the domains that it runs with."""
+        return self._network
+
+    async def pause(self, seconds: float) -> None:
+        """Wait between two requests."""
+        await asyncio.sleep(seconds)
+
+    async def nodes(self, probe: str) -> Sequence[NodeAccess]:
+        """The nodes with this probe in all clusters of the network, also those of other operators."""
+        nodes: list[NodeAccess] = []
+        for step in self._plan.steps:
+            if not isinstance(step, CheckStep):
+                continue
+            endpoints = [endpoint for endpoint in step.endpoints if endpoint.probe == probe]
+            if endpoints:
+                nodes += await self._find_nodes(step.cluster, endpoints)
+        return nodes
+
+    async def _find_nodes(self, cluster: str, endpoints: Sequence[Endpoint]) -> list[NodeAccess]:
+        """The endpoints of one cluster. A cluster that cannot be read is reached by its names, from any other."""
+        access = self._clusters.get(cluster)
+        near = access or next(iter(self._clusters.values()))
+        certificates: dict[str, str] = {}
+        tokens: dict[str, str] = {}
+        if access is not None:
+            endpoints = await locate_endpoints(endpoints, access.client, self._plan)
+            certificates = await read_ca_certificates(access, endpoints)
+            tokens = await read_tokens(access, endpoints)
+        dialer = await read_dialer(near)
+        resolver = make_resolver(near, self._network, dialer)
+
+        async def reach(endpoint: Endpoint) -> NodeAccess:
+            if not endpoint.exposed:
+                return NodeAccess(endpoint, None)
+            via = endpoint.host
+            if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
+                via = next(iter((await resolver.lookup(endpoint.host)).addresses), endpoint.host)
+            pem = certificates.get(endpoint.id)
+            return NodeAccess(
+                endpoint,
+                Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets),
+                None if pem is None else Trust(pem, endpoint.certificate_names, tokens.get(endpoint.id)),
+            )
+
+        return list(await asyncio.gather(*map(reach, endpoints)))
+
+    async def lines(self, command: PodCommand) -> AsyncGenerator[str]:
+        """Yield what a command prints, while it runs, and delete its pod. Raises PodUnavailable."""
+        if self._unwanted:
+            raise PodUnavailable(
+                self._unwanted, "To allow pods, set probe.pods to true in the preset, and omit --readonly."
+            )
+        access = self._clusters[command.cluster]
+        async with aclosing(follow_pod_lines(access, command, self._build_job(command))) as lines:
+            async for line in lines:
+                yield line
+
+    def is_simulated(self, cluster: str) -> bool:
+        """Whether the cluster belongs to the sandbox."""
+        return cluster in self._clusters and self._clusters[cluster].simulation is not None
+
+    def read_secret(self, reference: SecretRef) -> str:
+        """The value of an environment variable or a file. Raises BevelError."""
+        return read_secret(SecretValue(env=reference.env, file=reference.file))
+
+    @asynccontextmanager
+    async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
+        """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable."""
+        client = cast("KubeClient", self._clusters[cluster].client)
+        async with AsyncExitStack() as stack:
+            try:
+                local_port = await stack.enter_async_context(forward_port(client, namespace, pod, port))
+            except ApiError as error:
+                remedy = f"The pod must run, and you need permission for pods/portforward in namespace {namespace}."
+                raise LedgerUnreadable(error.message, remedy) from None
+            yield local_port
+
+    async def get_object(self, cluster: str, ref: ObjectRef) -> dict[str, Any] | None:
+        """An object, or None if it does not exist."""
+        with self._use_client(cluster) as client:
+            return await client.get(ref)
+
+    async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
+        """The objects of a kind in the API group ``v1`` that match a label selector."""
+        with self._use_client(cluster) as client:
+            return await client.list("v1", kind, namespace, labels=labels)
+
+    async def create_object(self, cluster: str, obj: Object) -> dict[str, Any]:
+        """Create an object. If one of that name exists, return it unchanged."""
+        with self._use_client(cluster) as client:
+            try:
+                return await client.create(self._add_labels(obj))
+            except ApiError as error:
+                existing = await client.get(ref_of(obj)) if error.status == 409 else None
+                if existing is None:
+                    raise
+                return existing
+
+    async def apply_object(self, cluster: str, obj: Object) -> None:
+        """Create or update an object."""
+        with self._use_client(cluster) as client:
+            await client.apply(self._add_labels(obj), force=True)
+
+    async def delete_object(self, cluster: str, ref: ObjectRef) -> None:
+        """Delete an object if it exists."""
+        with self._use_client(cluster) as client:
+            await client.delete(ref)
+
+    @contextmanager
+    def _use_client(self, cluster: str) -> Iterator[ClusterClient]:
+        """The client of a cluster. Raises BevelError for what the cluster refuses."""
+        client = self._clusters[cluster].client
+        try:
+            yield client
+        except ApiError as error:
+            raise cluster_error(client, error) from None
+
+    def _add_labels(self, obj: Object) -> Object:
+        labels = {**network_labels(self._network.name), FOR_CONTRACTS: "true", **get_labels(obj)}
+        return {**obj, "metadata": {**obj["metadata"], "labels": labels}}
+
+
+async def read_ledger_members(
+    clusters: Mapping[str, ConnectedCluster], question: LedgerMembers
+) -> Mapping[str, str] | None:
+    """The reader for that question."""
+    reader = platform(question.network.platform.type).member_reader()
+    try:
+        return reader and await reader.read_members(ClusterLedger(question.network, question.plan, clusters))
+    except (LedgerUnreadable, BevelError, ApiError):
+        return None

@@ -1,0 +1,75 @@
+"""Create deleted Secrets and ConfigMaps again from the running pods that mount them.
+
+After the deletion of such an object, the kubelet leaves its files in running pods as they are. Their copy ends with the pod.
+[kubernetes: pkg/volume/secret/secret.go, pkg/volume/configmap/configmap.go]
+"""
+
+from __future__ import annotations
+
+import base64
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.exec_streams import CommandFailed
+from bevel_tui.operations.deploy.decide.lost_objects import find_deleted
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.running.mounted_objects import MountedObject
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.shell import kubectl
+
+
+async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
+    """Create the deleted objects of an installed release again. Raises ApiError, and BevelError if a pod does not allow
+    it."""
+    access = ctx.access(step)
+    for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)):
+        ref, files = copy.ref, await _read_files(access, copy)
+        if ref.kind == "Secret":
+            files = {key: base64.b64encode(content) for key, content in files.items()}
+        document = {
+            "apiVersion": "v1",
+            "kind": ref.kind,
+            "metadata": {"name": ref.name, "namespace": ref.namespace},
+            "data": {key: content.decode(errors="replace") for key, content in files.items()},
+        }
+        if await create_missing(access.client, document):
+            text = f"{ref.kind} {ref.namespace}/{ref.name} was deleted. bevel-tui is recreating it from pod {copy.pod}."
+            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+
+
+async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str, bytes]:
+    """Return the files of an object by data key. Raises ApiError, and BevelError if a necessary one cannot be read."""
+    data = {}
+    for key, path in copy.paths.items():
+        try:
+            data[key] = await _read_file(access.client, copy, path)
+        except CommandFailed as failure:
+            if key in copy.necessary_keys:
+                raise _unreadable_error(access, copy, str(failure)) from None
+        except ApiError as error:
+            if error.status != 403:
+                raise
+            raise _unreadable_error(access, copy, error.message) from None
+    return data
+
+
+async def _read_file(client: ClusterClient, copy: MountedObject, path: str) -> bytes:
+    content = b""
+    async with client.exec(str(copy.ref.namespace), copy.pod, copy.container, ("cat", path)) as stream:
+        while piece := await stream.read():
+            content += piece
+    return content
+
+
+def _unreadable_error(access: ConnectedCluster, copy: MountedObject, reason: str) -> BevelError:
+    return BevelError(
+        Code.STEP_FAILED,
+        f"{copy.ref.kind} {copy.ref.namespace}/{copy.ref.name} was deleted. Pod {copy.pod} still has its files, but they "
+        f"cannot be read: {reason}",
+        remedy=f"Save the files before you restart the pod: {kubectl(access.context, copy.ref.namespace)} exec "
+        f"{copy.pod} -c {copy.container} -- cat {next(iter(copy.paths.values()))}",
+    )

@@ -1,0 +1,149 @@
+"""Roles that a deployment needs and the user does not have, as manifests for the cluster's owner."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import product
+from typing import Any
+
+import yaml
+
+from bevel_tui.clusters import jobs, probe_pod
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.survey.permissions import Need, find_missing_rights, render_roles
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.build_images import read_versions
+from bevel_tui.operations.deploy.permission_review import CREATE_NAMESPACES, needed_permissions
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.steps import HandoffStep, NamespaceStep, ObjectRef, Step
+
+_RBAC = "rbac.authorization.k8s.io"
+_INSTRUCTION = """\
+# Run: kubectl auth reconcile -f FILE
+# It creates missing namespaces, and leaves existing ones as they are. Before you use kubectl apply instead, delete the
+# Namespaces that already exist from this file. Otherwise they lose the labels of earlier applies, such as Pod Security.
+"""
+#: resources of a namespace that the diagnosis reads, by API group
+_DIAGNOSED = {
+    "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
+    "apps": ("deployments", "replicasets", "daemonsets"),
+    "discovery.k8s.io": ("endpointslices",),
+    "networking.k8s.io": ("ingresses", "networkpolicies"),
+}
+
+
+async def find_missing_roles(
+    network: Network, options: RunOptions | None = None, *, parts: Backends | None = None
+) -> dict[str, str]:
+    """Return one YAML stream for each cluster in which the user lacks permissions, for ``kubectl auth reconcile``.
+
+    It has the missing namespaces, the roles, and their bindings to the user. The permissions are those for a first
+    deployment and all later commands, so the clusters' releases and Secrets are not read. They never include the
+    creation of the namespaces. Raises BevelError if a cluster cannot be used.
+    """
+    options, backends = options or RunOptions(), parts or Backends()
+    steps = [
+        step
+        for step in build(read_versions(network)).steps
+        if step.managed and not (isinstance(step, HandoffStep) and step.crossing == "export")
+    ]
+    decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
+    permissions = needed_permissions(steps, decisions)
+    clusters = await connect_all(network, permissions, options.kubeconfig, backends.connect)
+    try:
+        manifests: dict[str, str] = {}
+        for cluster, access in clusters.items():
+            own_steps = [step for step in steps if step.cluster == cluster]
+            needs = permissions[cluster] | set(_list_operating_rights(own_steps))
+            place = probe_pod.place_in(network, cluster)
+            if place is not None and network.probe.pods:
+                needs |= jobs.needed_rights(place.namespace)
+            try:
+                scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
+                # complete roles, because they replace those that the owner applied for an earlier preset
+                rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
+                if objects := await _make_objects(access, rights, f"bevel-tui-{network.name}", own_steps):
+                    manifests[cluster] = _INSTRUCTION + yaml.safe_dump_all(objects, sort_keys=False)
+            except ApiError as error:
+                raise cluster_error(access.client, error) from None
+        return manifests
+    finally:
+        await close_connections(clusters.values())
+
+
+def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Need]:
+    """Yield what diagnoses, contract calls, larger or copied volumes and the removal need beyond a first deployment."""
+    yield Need(HOME, "", "namespaces", "get")
+    yield from (Need(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
+    yield from (Need(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
+    for step in steps:
+        if not isinstance(step, NamespaceStep):
+            continue
+        yield Need(step.namespace, "", "namespaces", "get")
+        yield from (Need(step.namespace, "", "pods", verb) for verb in ("create", "delete"))
+        yield from (Need(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete"))
+        # no more privilege than the right to create pods, which can mount every volume and Secret of the namespace
+        for resource, verb in product(("pods/exec", "pods/portforward"), ("get", "create")):
+            yield Need(step.namespace, "", resource, verb)
+        for group, resources in _DIAGNOSED.items():
+            for resource, verb in product(resources, ("get", "list", "watch")):
+                yield Need(step.namespace, group, resource, verb)
+
+
+async def _make_objects(
+    access: ConnectedCluster, rights: Iterable[Need], name: str, steps: Iterable[Step]
+) -> list[Mapping[str, Any]]:
+    """Return the objects in the order in which they must be applied. Raises ApiError."""
+    roles: list[dict[str, Any]] = list(yaml.safe_load_all(render_roles(rights, name)))
+    subject = await _read_subject(access) if roles else {}
+    namespaces = {role["metadata"]["namespace"] for role in roles if "namespace" in role["metadata"]}
+    labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
+    if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
+        namespaces |= {HOME, *labels}
+    objects: list[Mapping[str, Any]] = []
+    for namespace in sorted(namespaces):
+        if not await _has_namespace(access, namespace):
+            metadata: dict[str, Any] = {"name": namespace}
+            if labels.get(namespace):
+                metadata["labels"] = labels[namespace]
+            objects.append({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
+    objects += roles
+    for role in roles:
+        objects.append(
+            {
+                "apiVersion": f"{_RBAC}/v1",
+                "kind": f"{role['kind']}Binding",
+                "metadata": dict(role["metadata"]),
+                "roleRef": {"apiGroup": _RBAC, "kind": role["kind"], "name": name},
+                "subjects": [subject],
+            }
+        )
+    return objects
+
+
+async def _has_namespace(access: ConnectedCluster, name: str) -> bool:
+    """Whether a namespace exists. One that the user may not read counts as missing."""
+    try:
+        return await access.client.get(ObjectRef("v1", "Namespace", name)) is not None
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        return False
+
+
+async def _read_subject(access: ConnectedCluster) -> dict[str, str]:
+    """Return the user of this context as the subject of a binding. Raises ApiError."""
+    review = await access.client.create(
+        {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview", "metadata": {}}
+    )
+    username = str(review["status"]["userInfo"]["username"])
+    if username.startswith("system:serviceaccount:"):
+        _, _, namespace, name = username.split(":")
+        return {"kind": "ServiceAccount", "namespace": namespace, "name": name}
+    return {"apiGroup": _RBAC, "kind": "User", "name": username}

@@ -1,0 +1,111 @@
+"""The images and charts that a network needs, for those who copy them into a registry without Internet access.
+
+Helm renders the real charts, because placeholder charts know neither the user's `values` nor the user's own charts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.helm.bevel_release import load_release
+from bevel_tui.clusters.helm.download import hide_credentials
+from bevel_tui.clusters.helm.driver import HelmDriver
+from bevel_tui.clusters.helm.release_charts import ReleaseCharts
+from bevel_tui.clusters.helm.render_release import render_release
+from bevel_tui.gateways.chart_versions import CHARTS
+from bevel_tui.network.model import Network
+from bevel_tui.plan.pod_settings import list_job_rules
+from bevel_tui.platforms.common import pod_policy
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.objects import Object, get_pod_spec
+from bevel_tui.records.steps import ReleaseStep
+
+#: Helm processes at the same time
+_PROCESSES = 4
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class NeededImage:
+    """An image. The pods pull `target`, which is `source` unless a mirror has it."""
+
+    source: str
+    target: str
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class NeededChart:
+    """A chart. `source` is an archive, a Helm repository, an OCI registry or a path; `field` is the preset's field for it."""
+
+    field: str
+    name: str
+    version: str
+    source: str
+
+
+async def list_images(
+    network: Network, releases: Sequence[ReleaseStep], charts: ReleaseCharts, driver: HelmDriver
+) -> tuple[NeededImage, ...]:
+    """Return the images of the releases, and of the Jobs that bevel-tui starts later. Raises BevelError for a chart."""
+    # releases with equal keys have equal containers; chaincodes differ only in an image of their values
+    samples = {
+        (
+            step.chart,
+            step.patches,
+            len(step.expects),
+            str(pod_policy.read_policy(step.values).get("rules")),
+            *_find_images(step.values),
+        ): step
+        for step in releases
+        if any(item.ref.kind in pod_policy.WORKLOADS for item in step.expects)
+    }
+    limit = asyncio.Semaphore(_PROCESSES)
+
+    async def read_release(step: ReleaseStep) -> list[NeededImage]:
+        without_rules = replace(step, values=pod_policy.extend_policy(step.values, rules=[]))
+        async with limit:
+            rendered = await render_release(without_rules, charts, driver)
+        return [image for manifest in rendered for image in _read_images(manifest, pod_policy.read_policy(step.values))]
+
+    images = {image for listed in await gather_all(map(read_release, samples.values())) for image in listed}
+    job_images = (network.probe_image, *platform(network.platform.type).job_images(network))
+    containers = [{"name": "", "image": image} for image in job_images]
+    job = {"kind": "Job", "metadata": {"name": ""}, "spec": {"template": {"spec": {"containers": containers}}}}
+    for cluster in {step.cluster for step in releases}:
+        images.update(_read_images(job, {"rules": list_job_rules(network, cluster)}))
+    return tuple(sorted(images))
+
+
+def _find_images(values: Any, path: str = "") -> Iterator[str]:
+    if isinstance(values, Mapping):
+        for key, value in values.items():
+            yield from _find_images(value, f"{path}.{key}")
+    elif "image" in path.lower():
+        yield f"{path}={values}"
+
+
+def _read_images(manifest: Object, policy: Mapping[str, Any]) -> Iterator[NeededImage]:
+    if manifest["kind"] not in pod_policy.WORKLOADS:
+        return
+    images = (pod_policy.find_rule(manifest, policy) or {}).get("images", {})
+    for container in pod_policy.list_containers(get_pod_spec(manifest)):
+        source = pod_policy.choose_image(container["image"], {"replacements": images.get("replacements", {})})
+        yield NeededImage(source, pod_policy.choose_image(container["image"], images, policy.get("keptImage", "")))
+
+
+def list_charts(network: Network, releases: Sequence[ReleaseStep]) -> tuple[NeededChart, ...]:
+    """Return the charts of the releases, with the preset's sources or the public ones. bevel-tui's own charts need no source."""
+    charts = set()
+    for step in releases:
+        if step.origin == "own":
+            continue
+        source = load_release().addresses[0]
+        if stated := getattr(network.charts, step.origin):
+            source = stated.path or hide_credentials(stated.repository or stated.oci)
+        elif step.origin == "gateways":
+            source = CHARTS[step.chart].oci or CHARTS[step.chart].repository or source
+        charts.add(NeededChart(f"charts.{step.origin}", step.chart, step.chart_version, source))
+    return tuple(sorted(charts))

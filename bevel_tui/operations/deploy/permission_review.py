@@ -1,0 +1,174 @@
+"""Permissions that a run needs for the writes of bevel-tui and Helm, and for watches."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import product
+
+from bevel_tui.clusters import jobs
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.probe_pod import place_in
+from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.kubernetes.kinds import known_resource
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.steps import (
+    AddressStep,
+    DnsStep,
+    HandoffStep,
+    KeysStep,
+    NamespaceStep,
+    ObjectRef,
+    PasswordsStep,
+    ReleaseStep,
+    SecretStep,
+    Step,
+)
+
+_WRITE = ("get", "list", "create", "patch", "delete")
+_WATCH = ("get", "list", "watch")
+_WATCHED = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim", "Secret", "ConfigMap")
+CREATE_NAMESPACES = Need(None, "", "namespaces", "create")
+_VERSION = {"Job": "batch/v1", "StatefulSet": "apps/v1"}
+
+
+def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> dict[str, set[Need]]:
+    """Return the permissions for the steps that change something, by cluster."""
+    permissions: dict[str, set[Need]] = {}
+    steps = tuple(steps)
+    for step in steps:
+        decision = decisions.get(step.id)
+        if decision is None or not decision.changes:
+            continue
+        cluster = step.target_cluster if isinstance(step, HandoffStep) else step.cluster
+        permissions.setdefault(cluster, set()).update(_permissions_of(step))
+    for gateway in steps:
+        if not isinstance(gateway, AddressStep) or not gateway.managed or gateway.cluster not in permissions:
+            continue
+        # the address of an existing gateway's Service is read too, and its annotation is changed for external-dns
+        if gateway.address is None:
+            permissions[gateway.cluster].update(_permissions_on(gateway.service, _WATCH))
+        names = [s for s in steps if isinstance(s, DnsStep) and s.address_step == gateway.id]
+        if any(s.mode == "external-dns" and s.id in decisions and decisions[s.id].changes for s in names):
+            permissions[gateway.cluster].update(_permissions_on(gateway.annotated_service, ("get", "update")))
+    for cluster, rights in permissions.items():
+        permissions[cluster] = (
+            rights
+            | {Need(HOME, "", "configmaps", verb) for verb in ("get", "list", "create", "update")}
+            | {Need(HOME, "coordination.k8s.io", "leases", verb) for verb in ("get", "create", "update", "delete")}
+        )
+    return permissions
+
+
+def _permissions_of(step: Step) -> Iterator[Need]:
+    if isinstance(step, NamespaceStep):
+        yield CREATE_NAMESPACES
+    elif isinstance(step, SecretStep | PasswordsStep):
+        yield from (Need(step.namespace, "", "secrets", verb) for verb in ("get", "create", "update"))
+    elif isinstance(step, KeysStep):
+        yield from (Need(step.namespace, "", "secrets", verb) for verb in ("get", "create"))
+    elif isinstance(step, HandoffStep) and step.target_object is not None:
+        yield from _permissions_on(step.target_object, ("get", "create", "update"))
+    elif isinstance(step, ReleaseStep):
+        for item in step.expects:
+            yield from _permissions_on(item.ref, _WRITE)
+        # Helm stores its records in Secrets, and the engine watches them.
+        yield from (Need(step.namespace, "", "secrets", verb) for verb in ("list", "update", *_WRITE))
+        for kind in _WATCHED:
+            yield from _permissions_on(ObjectRef(_VERSION.get(kind, "v1"), kind, "", step.namespace), _WATCH)
+        yield Need(step.namespace, "", "pods/log", "get")
+        yield from _permissions_in_roles(step)
+
+
+def _permissions_in_roles(step: ReleaseStep) -> Iterator[Need]:
+    """Yield what the release's Roles grant, because Kubernetes lets users grant only permissions that they have."""
+    if step.origin == "gateways" or not any(item.ref.kind == "Role" for item in step.expects):
+        return
+    for manifest in manifests(step):
+        for rule in manifest.get("rules") or () if manifest["kind"] == "Role" else ():
+            for group, resource, verb in product(rule["apiGroups"], rule["resources"], rule["verbs"]):
+                yield Need(step.namespace, group, resource, verb)
+
+
+def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Need]:
+    resource = known_resource(ref.api_version, ref.kind)
+    # The plural of an unknown kind is nearly always its name in lower case with an "s". For a wrong guess, the review
+    # is only denied if the user lacks most permissions.
+    plural = resource.plural if resource is not None else f"{ref.kind.lower()}s"
+    group = ref.api_version.rpartition("/")[0]
+    namespace = ref.namespace if resource is None or resource.namespaced else None
+    yield from (Need(namespace, group, plural, verb) for verb in verbs)
+
+
+async def review_permissions(ctx: RunContext, decisions: Mapping[str, Decision]) -> None:
+    """Check the permissions in every cluster. Raises BevelError(ACCESS_DENIED) that lists all missing ones.
+
+    Missing permissions for the final checks only cause a notice, because the network does not need them.
+    """
+    missing_rights: list[str] = []
+    commands: list[str] = []
+    alternatives: dict[str, None] = {}
+    changing = needed_permissions(ctx.plan.steps, decisions)
+    for cluster, permissions in changing.items():
+        client = ctx.clusters[cluster].client
+        try:
+            denied = await find_missing_rights(client, permissions)
+        except ApiError as error:
+            raise cluster_error(client, error) from None
+        if denied:
+            missing_rights += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
+            commands.append(f"bevel-tui doctor --preset FILE --roles {cluster} > {cluster}-roles.yaml")
+            alternatives |= dict.fromkeys(_list_alternatives(ctx.network, cluster, denied))
+    if missing_rights:
+        remedy = f"Save the roles, and ask the cluster administrator to apply the file: {' && '.join(commands)}"
+        raise BevelError(
+            Code.ACCESS_DENIED,
+            "You do not have the permissions required for this deployment. Nothing was changed.",
+            details=tuple(missing_rights),
+            remedy=" ".join((*alternatives, remedy)),
+        )
+    if changing:
+        await _report_skipped_checks(ctx)
+
+
+def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> Iterator[str]:
+    """Yield the settings with which the deployment needs fewer of the denied permissions."""
+    cluster = next((cluster for cluster in network.clusters if cluster.name == name), None)
+    if cluster is None:  # the network is leaving it
+        return
+    gateway = cluster.existing_gateway
+    cluster_wide = {need.resource for need in denied if need.namespace is None}
+    if "storageclasses" in cluster_wide and cluster.storage.provisioner is not None:
+        yield "With clusters[].storage.class instead of a provisioner, a new network creates no StorageClass."
+    if "clusterroles" in cluster_wide and gateway is None:
+        yield "With clusters[].existing_gateway, no gateway is installed."
+    if "clusterrolebindings" in cluster_wide and network.vault is not None and network.vault.auth_delegator == "create":
+        yield "With vault.auth_delegator: existing, no ClusterRoleBinding is created for Vault."
+    if gateway is not None and gateway.address is None and any(need.namespace == gateway.namespace for need in denied):
+        yield "With clusters[].existing_gateway.address, the gateway's Service is not read."
+
+
+async def _report_skipped_checks(ctx: RunContext) -> None:
+    """Notify the user of clusters in which the final checks cannot start a pod."""
+    if not ctx.network.probe.pods or ctx.options.vantage == "here":
+        return
+    for step in ctx.checks.final_steps:
+        place, client = place_in(ctx.network, step.cluster), ctx.access(step).client
+        if place is None:
+            continue
+        try:
+            denied = await find_missing_rights(client, jobs.needed_rights(place.namespace))
+        except ApiError as error:
+            raise cluster_error(client, error) from None
+        if denied:
+            text = (
+                f"bevel-tui will not test connections from inside cluster {step.cluster}, because you do not have "
+                f"permission to start a pod there ({'; '.join(describe_needs(denied))})."
+            )
+            ctx.emit(Notice(cluster=step.cluster, text=text))

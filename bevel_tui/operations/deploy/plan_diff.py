@@ -1,0 +1,314 @@
+"""Changes that a deployment would make now, with their reasons (`plan --diff`). The clusters are only read.
+
+For an installed release, the plan's values are compared with those in Helm's record. These may contain secrets. A value
+is therefore masked if its key looks secret or if the plan has a secret reference in its place.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any, Literal, cast
+
+from bevel_tui.clusters.helm.release_records import unpacked
+from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.admission.obstacle import Obstacle
+from bevel_tui.operations.deploy.admission.review import find_obstacles
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.decide.secret_variables import STAMP_VARIABLE
+from bevel_tui.operations.deploy.dns import external_dns_credentials
+from bevel_tui.operations.deploy.install import rerun_jobs_after_volume_loss
+from bevel_tui.operations.deploy.prepare import compare_deployment
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.corrections import AvailableCorrection
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
+from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
+from bevel_tui.platforms.common.step_ids import gateway_ready_id
+from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
+from bevel_tui.records.effects import GENESIS, USER_STAYS, Effect, Fact, make_effect
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.objects import get_metadata
+from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
+
+#: maximum number of values that are shown; others are only counted
+LIMIT = 20
+#: values of Emissary that its chart also lists in the pod specification [emissary-ingress/templates/deployment.yaml]
+_POD_PORTS = "service.ports"
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """One value, by its dotted path. None means that the value is missing."""
+
+    path: str
+    observed: str | None
+    wanted: str | None
+
+    def __str__(self) -> str:
+        return f"{self.path}: {_format_value(self.observed)} -> {_format_value(self.wanted)}"
+
+
+def _format_value(value: str | None) -> str:
+    return "(absent)" if value is None else value
+
+
+async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Decision) -> tuple[Difference, ...]:
+    """Return the values of an installed release that differ from the plan. Empty if they cannot be read."""
+    if not decision.records:
+        return ()
+    ref = ObjectRef("v1", "Secret", decision.records[-1].secret, step.namespace)
+    try:
+        record = await ctx.evaluate(lambda now: now.running.get(step.cluster, ref))
+        release_data = unpacked(record or {})
+    except (BevelError, ValueError):
+        return ()
+    differing_values = list(
+        value_differences(release_data.get("config") or {}, (decision.form or decision.uncorrected or step).values, ctx)
+    )
+    differing_values = [value for value in differing_values if STAMP_VARIABLE not in value.path]
+    chart = get_metadata(release_data.get("chart") or {}).get("version")
+    wanted_version = decision.located.version if decision.located is not None else step.chart_version
+    if chart is not None and str(chart) != wanted_version:
+        differing_values.insert(0, Difference("(chart version)", str(chart), wanted_version))
+    return tuple(differing_values)
+
+
+def value_differences(
+    observed: Any, wanted: Any, ctx: RunContext | None = None, path: str = ""
+) -> Iterator[Difference]:
+    """Yield the differences between two trees of values. Values that only the cluster knows count as equal."""
+    if isinstance(wanted, ClusterFact | ObjectValue):
+        return
+    key = path.rpartition(".")[2]
+    if isinstance(wanted, SecretValue):
+        value = None if ctx is None else ctx.tools.secrets.fill(wanted)
+        if observed is not None and (value is None or observed == value):
+            return
+        yield Difference(path, None if observed is None else MASK, masked(wanted))
+        return
+    if isinstance(wanted, Mapping) and isinstance(observed, Mapping):
+        for name in dict.fromkeys((*wanted, *observed)):
+            child_path = f"{path}.{name}" if path else str(name)
+            yield from value_differences(observed.get(name), wanted.get(name), ctx, child_path)
+        return
+    observed_by_name, wanted_by_name = _by_name(observed), _by_name(wanted)
+    if (
+        observed_by_name and wanted_by_name and observed_by_name.keys() != wanted_by_name.keys()
+    ):  # if an entry was added or removed (port, variable), compare the lists by name
+        for name in dict.fromkeys((*wanted_by_name, *observed_by_name)):
+            yield from value_differences(observed_by_name.get(name), wanted_by_name.get(name), ctx, f"{path}[{name}]")
+        return
+    if isinstance(wanted, list | tuple) and isinstance(observed, list | tuple) and len(wanted) == len(observed):
+        for index, (observed_item, wanted_item) in enumerate(zip(observed, wanted, strict=True)):
+            yield from value_differences(observed_item, wanted_item, ctx, f"{path}[{index}]")
+        return
+    if observed == wanted or (observed in (None, {}, [], ()) and wanted in (None, {}, [], ())):
+        return
+    yield Difference(path, _masked_text(observed, key), _masked_text(wanted, key))
+
+
+def _by_name(elements: Any) -> dict[str, Any]:
+    """Return the elements of a list by name. Empty unless each has a unique name without dots."""
+    if not isinstance(elements, list | tuple) or not all(isinstance(element, Mapping) for element in elements):
+        return {}
+    elements_by_name = {element.get("name"): element for element in elements}
+    plain = all(isinstance(name, str) and "." not in name for name in elements_by_name)
+    return elements_by_name if plain and len(elements_by_name) == len(elements) else {}
+
+
+def _masked_text(value: Any, key: str) -> str | None:
+    if value is None:
+        return None
+    if is_secret_key(key.partition("[")[0]):
+        return MASK
+    text = json.dumps(masked(value, key), sort_keys=True, ensure_ascii=False, default=str)
+    return text if len(text) <= 200 else f"{text[:200]}..."
+
+
+Group = Literal["add", "change", "remove", "refuse"]
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """One step that would change something or would be refused, with the reason.
+
+    `release_differences` are the changed values of a release. `needs` is the name that ``--allow-destructive`` must list to
+    permit the change; empty if it is permitted. `remedy` is the solution for a reason outside the preset, such as lost
+    keys.
+    """
+
+    step: str
+    action: Action | Literal["remove"]
+    cause: str
+    group: Group = "change"
+    differences: tuple[Difference, ...] = ()
+    needs: str = ""
+    remedy: str = ""
+    #: only records that do not identify these clusters say that keys are lost
+    is_presumed: bool = False
+    #: the diagnosis code of the reason why the cluster would refuse the step, such as ``POD-SECURITY``
+    obstacle: str = ""
+    #: it stands for a guarded effect of the preset, and not for a step
+    is_effect: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Preview:
+    """What a deployment would do now: `effects` on the ledger, and the `changes` of releases and objects behind them.
+
+    `notes` are about the version that would run. `corrections` would remain available (`RunOptions.corrections`).
+    """
+
+    effects: tuple[Effect, ...] = ()
+    changes: tuple[Change, ...] = ()
+    notes: tuple[str, ...] = ()
+    corrections: tuple[AvailableCorrection, ...] = ()
+
+
+async def find_changes(
+    network: Network,
+    plan: PlanLike | None = None,
+    options: RunOptions | None = None,
+    *,
+    parts: Backends | None = None,
+) -> list[Change]:
+    """Return the changes of `preview_deployment`."""
+    return list((await preview_deployment(network, plan, options, parts=parts)).changes)
+
+
+async def preview_deployment(
+    network: Network,
+    plan: PlanLike | None = None,
+    options: RunOptions | None = None,
+    *,
+    parts: Backends | None = None,
+) -> Preview:
+    """Compare `plan` with the clusters. If it is None, the plan is made from the state that the clusters have recorded.
+
+    Raises the same BevelErrors as a deployment before its first change, except for destructive changes without
+    permission. These are in the result.
+    """
+    async with compare_deployment(network, options or RunOptions(), parts, cast("Any", plan)) as ctx:
+        changes, warnings = await _list_changes(ctx)
+    effects = tuple(effect for effect in (*ctx.proposal.effects, *warnings) if changes or effect.code == USER_STAYS)
+    return Preview(
+        effects, tuple(changes), tuple(describe_maintenance(ctx.network)), list_available_corrections(ctx.decisions)
+    )
+
+
+async def _list_changes(ctx: RunContext) -> tuple[list[Change], list[Effect]]:
+    """Return the changes, and the warnings about what the clusters may refuse."""
+    proposal = ctx.proposal
+    state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
+    loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished"})
+    all_changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
+    all_changes += [
+        Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")
+        for missing in await external_dns_credentials.find(ctx)
+    ]
+    refused_names = {refusal.effect.organization for refusal in state_refusals}
+    remedies = {
+        step: v.remedy for v in proposal.refusals if v.effect.action == "replace-release" for step in v.effect.steps
+    }
+    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx)
+    for step in proposal.plan.steps:
+        decision = ctx.decisions.get(step.id)
+        if step.organization in refused_names:
+            continue
+        if step.id in repairs:
+            all_changes.append(Change(step.id, "repair", repairs[step.id]))
+        if decision is not None and (may_change(decision) or decision.action == "refuse"):
+            all_changes.append(replace(await _describe_change(ctx, step, decision), remedy=remedies.get(step.id, "")))
+    all_changes += [
+        Change(
+            name,
+            "remove",
+            f"it no longer exists, and neither do its organizations ({', '.join(organizations)})",
+            "remove",
+        )
+        for name, organizations in list_forgotten_clusters(proposal).items()
+    ]
+    all_changes += [
+        Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack")
+        for name in proposal.revoking
+    ]
+    obstacles = await find_obstacles(ctx)
+    warnings = [
+        make_effect(each.code, each.cluster, str(each).rstrip("."), "warning")
+        for each in obstacles
+        if not each.is_certain
+    ]
+    all_changes = _add_obstacles(all_changes, obstacles)
+    return all_changes + [_removal_change(proposal, step) for step in proposal.removed], warnings
+
+
+def _add_obstacles(changes: list[Change], obstacles: list[Obstacle]) -> list[Change]:
+    """Add a refusal for each certain obstacle, and the others to the causes of their steps."""
+    for obstacle in obstacles:
+        if obstacle.is_certain:
+            changes = [*changes, Change(obstacle.step, "refuse", str(obstacle), "refuse", obstacle=obstacle.code)]
+        else:
+            warning = f"; warning: {obstacle}"
+            changes = [replace(c, cause=c.cause + warning) if c.step == obstacle.step else c for c in changes]
+    return changes
+
+
+async def _describe_change(ctx: RunContext, step: Step, decision: Decision) -> Change:
+    may_change_later = decision.action == "none"
+    cause = "its source will change" if may_change_later else decision.cause
+    action = "upgrade" if may_change_later else decision.action
+    group: Group = "refuse" if action == "refuse" else "add" if action in {"create", "install"} else "change"
+    if isinstance(step, ReleaseStep) and step.about:
+        cause = f"{cause}; {step.about}"
+    differing_values: tuple[Difference, ...] = ()
+    if isinstance(step, ReleaseStep) and group == "change" and not may_change_later:
+        differing_values = await release_differences(ctx, step, decision)
+    if step.id == gateway_ready_id(step.cluster) and any(_POD_PORTS in value.path for value in differing_values):
+        cause = (
+            f"{cause}; the changed ports replace the gateway's pods, which closes open connections (WebSockets, p2p)"
+        )
+    return Change(step.id, action, cause, group, differing_values)
+
+
+def _describe_refusal(refusal: loss_gate.Refusal) -> Change:
+    """Return a refusal that follows from the state of the network."""
+    effect = refusal.effect
+    place = f"{effect.cluster}/{effect.namespace}".rstrip("/")
+    return Change(
+        place, "refuse", refusal.reason, "refuse", remedy=refusal.remedy, is_presumed=Fact.PRESUMED in effect.facts
+    )
+
+
+def _destructive_changes(proposal: Proposal) -> list[Change]:
+    """Return the changes of the preset that would destroy data."""
+    destructive_changes = []
+    for effect in proposal.effects:
+        if not effect.is_guarded:
+            continue
+        is_allowed = effect.kind != "never" and effect.name in proposal.command.allowed
+        action: Action = "update" if is_allowed else "refuse"
+        group: Group = "change" if is_allowed else "refuse"
+        differences = (Difference(effect.path, effect.before, effect.after),) if effect.path else ()
+        needs = "" if effect.kind == "never" or is_allowed else effect.name
+        destructive_changes.append(
+            Change(effect.path or effect.subject, action, effect.reason, group, differences, needs, is_effect=True)
+        )
+    return destructive_changes
+
+
+def _removal_change(proposal: Proposal, step: Step) -> Change:
+    needs = next((refusal.effect.name for refusal in proposal.refusals if step.id in refusal.effect.steps), "")
+    if not is_harmless(step) and begins_new_ledger(proposal.effects) and GENESIS not in proposal.command.allowed:
+        needs = GENESIS
+    cause = "it will be recreated" if step in proposal.removals.early else "no longer in the preset"
+    if needs or not is_harmless(step):
+        cause += "; this deletes its volumes, keys and ledger data"
+    return Change(step.id.removeprefix(PREFIX), "remove", cause, "remove", (), needs)

@@ -1,0 +1,209 @@
+"""Run the check steps for deployed components. Failed checks are repeated for a while, because a ledger needs time to
+start.
+
+Each step checks from this machine. With `together` it also compares the answers of all clusters, and with `inside` a
+pod of the cluster checks every gateway. `bevel-tui check` does all this in one step for each cluster, a deployment in
+separate steps (`cross_cluster_checks`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
+from bevel_tui.operations.deploy.probe.crashing_pods import report_crashing_pods
+from bevel_tui.operations.deploy.probe.grown_rounds import end_grown_rounds
+from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.event_log import Emitter
+from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.checks import Ready
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.events import CheckDone, StepWaiting
+from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
+
+STOPPED = Result("cancelled", "stopped while checking")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckSettings:
+    """The settings of a run's checks.
+
+    - `hosts`: filled with the addresses that were found, by endpoint
+    - `rounds`: filled with the answers
+    - `retry`: seconds for which failed checks are repeated
+    - `together`: wait for the steps of all clusters and compare their answers
+    - `here`: report the results from this machine
+    - `inside`: also check from pods
+    - `ready`: returns when an endpoint can be checked
+    - `transaction`: send a transaction
+    - `judge`: returns the last line for all results, in place of their summary
+    """
+
+    reach: Reach
+    plan: PlanLike
+    emit: Emitter
+    cancel: Cancellation
+    hosts: dict[str, str]
+    rounds: CheckRounds
+    retry: float = 0.0
+    together: bool = False
+    here: bool = True
+    inside: bool = False
+    ready: Ready | None = None
+    transaction: bool = False
+    judge: Callable[[Sequence[CheckResult]], Awaitable[CheckResult | None]] | None = None
+
+
+async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
+    """Check each component after its release has ended, and repeat failed checks as set in the preset.
+
+    `answered` is called when no check has failed, perhaps before the last releases have ended. Raises ApiError.
+    """
+    needs = ctx.progress.needs.get(step.id, ())
+    owners = {e.id: s.id for s in ctx.plan.steps if isinstance(s, ReleaseStep) and s.id in needs for e in s.endpoints}
+
+    async def ready(endpoint: Endpoint | None) -> None:
+        awaited_releases = needs if endpoint is None else [owners[endpoint.id]] if endpoint.id in owners else ()
+        if missing := ctx.progress.find_unfinished(awaited_releases):
+            ctx.emit(
+                StepWaiting(step=step.id, cluster=step.cluster, waiting_for=tuple(f"{name} to end" for name in missing))
+            )
+            await ctx.progress.wait_for_success(awaited_releases)
+
+    asking = CheckSettings(
+        reach=ctx.tools.reach,
+        plan=ctx.plan,
+        emit=ctx.emit,
+        cancel=ctx.cancel,
+        hosts=ctx.progress.hosts,
+        rounds=ctx.checks.results,
+        retry=choose_retry_time(ctx.network),
+        ready=ready if ctx.progress.find_unfinished(needs) else None,
+    )
+
+    async def answers() -> Result:
+        await end_grown_rounds(ctx, step)
+        result = await run_checks(asking, ctx.access(step), step)
+        is_early = bool(ctx.progress.find_unfinished(needs))
+        if result.outcome == "failed" and is_early:  # the last releases can take minutes, and may end the failure
+            await ctx.progress.wait_for_success(needs)
+            result = await run_checks(replace(asking, ready=None, retry=0.0), ctx.access(step), step)
+        if result.outcome == "ok":
+            answered(ctx, step)
+        await ctx.progress.wait_for_success(needs)
+        if result.outcome == "failed":
+            await report_crashing_pods(ctx, step)
+        return result
+
+    async def hindered() -> Result:
+        return skip_for(await ctx.progress.wait_for_failure(needs))
+
+    return await ctx.cancel.unless_stopped(_await_first(answers(), hindered())) or STOPPED
+
+
+def choose_retry_time(network: Network) -> float:
+    """Seconds for which failed checks are repeated after a deployment."""
+    probe = network.probe
+    return (
+        probe.retry
+        if "retry" in probe.model_fields_set
+        else max(probe.retry, platform(network.platform.type).checks().start)
+    )
+
+
+async def _await_first(*work: Coroutine[Any, Any, Result]) -> Result:
+    """Return the first result and cancel the other coroutines."""
+    tasks = [asyncio.create_task(each) for each in work]
+    try:
+        ended_tasks, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        return next(task for task in tasks if task in ended_tasks).result()
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:
+    """Run all checks and report each result immediately. Ends early if the run is stopped. Raises ApiError.
+
+    First looks up addresses that were unknown when the plan was made.
+    """
+    step = replace(step, endpoints=await locate_endpoints(step.endpoints, access.client, asking.plan))
+    asking.hosts.update({endpoint.id: endpoint.host for endpoint in step.endpoints})
+    results: list[CheckResult] = []
+
+    def tell(result: CheckResult) -> None:
+        results.append(result)
+        asking.emit(CheckDone(step=step.id, result=result))
+
+    async def questions() -> Result:
+        asking.rounds.forget(step.cluster)
+        asking.rounds.endpoints[step.cluster] = step.endpoints
+        address = find_gateway_step(asking.plan, step.cluster)
+        async for result in asking.reach.check(
+            access, step, address, asking.retry, settled=asking.together, ready=asking.ready
+        ):
+            asking.rounds.answered(result)
+            if asking.here:
+                tell(result)
+        if not asking.together:
+            return summarize_results(results)
+        asking.rounds.here.leave(step.id)
+        await asking.rounds.here.wait()
+        for result in asking.reach.agreement(step.cluster, asking.rounds):
+            asking.rounds.told(result)
+            if asking.here:
+                tell(result)
+        if asking.inside:
+            async for result in asking.reach.inside(access, step.id, asking.rounds, asking.retry):
+                asking.rounds.told(result)
+                tell(result)
+        if asking.transaction and asking.rounds.first(step.cluster):
+            for sent in await asking.reach.transactions(asking.rounds):
+                asking.rounds.told(sent)
+                tell(sent)
+        asking.rounds.end.leave(step.id)
+        await asking.rounds.end.wait()
+        line = asking.rounds.proof(step.cluster, asking.plan.network_name)
+        if asking.judge is not None and asking.rounds.first(step.cluster):
+            line = await asking.judge([*asking.rounds.list_told(), *([line] if line else [])]) or line
+        if line is not None:
+            tell(line)
+        return summarize_results(results)
+
+    try:
+        return await asking.cancel.unless_stopped(questions()) or STOPPED
+    finally:
+        if asking.together:
+            asking.rounds.leave(step.id)
+
+
+async def ask_elsewhere(reach: Reach, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:
+    """Check another operator's cluster from here: its names, and the services behind them. Raises ApiError.
+
+    Endpoints whose addresses only that operator can look up are left out.
+    """
+    visible_step = replace(step, endpoints=tuple(e for e in step.endpoints if e.address is None and not e.node_port))
+    async for result in reach.elsewhere(near, visible_step):
+        emit(CheckDone(step=step.id, result=result))
+    return Result("ok")
+
+
+def summarize_results(results: list[CheckResult]) -> Result:
+    """The result of a step with these answers."""
+    failed = [result for result in results if result.status == "failed"]
+    if not failed:
+        return Result("ok")
+    first = failed[0]
+    more = f" (and {len(failed) - 1} more of {len(results)} checks)" if len(failed) > 1 else ""
+    return Result("failed", f"{first.target}: {first.summary}{more}", first.remedy)

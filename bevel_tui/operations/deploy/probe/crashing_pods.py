@@ -1,0 +1,40 @@
+"""Report the pods that fail behind a failed check.
+
+Some charts give their nodes no readiness probe. Their releases are complete as soon as the program starts, and an error
+that ends it later only shows as an address without an answer.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.records.events import FindingRaised
+from bevel_tui.records.findings import insert_context
+from bevel_tui.records.steps import CheckStep, ReleaseStep
+
+
+async def report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
+    """Emit a finding for each pod of the checked releases that ends with errors."""
+    from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run whose checks pass needs no rules
+
+    needed = [ctx.progress.steps.get(name) for name in ctx.progress.needs.get(step.id, ())]
+    own = {
+        (item.ref.namespace, item.ref.kind, item.ref.name)
+        for release in needed
+        if isinstance(release, ReleaseStep) and release.endpoints
+        for item in release.expects
+        if item.ref.namespace is not None
+    }
+    access = ctx.access(step)
+    namespaces = sorted({str(namespace) for namespace, _, _ in own})
+    boards = [ctx.tools.watcher.board(step.cluster, access.client, namespace) for namespace in namespaces]
+    await asyncio.gather(*(board.follow(("Pod", "ReplicaSet", "Event")) for board in boards))
+    snapshot = ctx.tools.watcher.snapshot(step.cluster, boards, ctx.logs.lines.get(step.cluster, {}))
+    for finding in apply_rules(snapshot, ctx.pending(step.cluster)):
+        pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
+        if pod is None or finding.severity != "error":
+            continue
+        if (finding.namespace, *workload_of(snapshot, pod, "Pod")) in own:
+            ctx.emit(FindingRaised(step=step.id, finding=insert_context(finding, access.context)))

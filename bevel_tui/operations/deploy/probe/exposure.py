@@ -1,0 +1,122 @@
+"""The checks of exposure in a run: it reads the namespaces for the platform's rules, and gives each warning its remedy."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator
+
+from bevel_tui.clusters.connect_clusters import close_connections, connect_client, connect_each
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.exposure import NamespaceObjects
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.exposure_kinds import OBJECTS
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.gateways.facts import GATEWAYS
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
+
+#: kind -> API version
+_KINDS = {
+    "StatefulSet": "apps/v1",
+    "Deployment": "apps/v1",
+    "ConfigMap": "v1",
+    "Secret": "v1",
+    "Service": "v1",
+    "ServiceAccount": "v1",
+    "Role": "rbac.authorization.k8s.io/v1",
+    "RoleBinding": "rbac.authorization.k8s.io/v1",
+}
+_ADOPTED = (
+    "bevel-tui does not change the values of an adopted organization. Restrict the sources of its gateway, and correct "
+    "the objects with the tool that deployed them. docs/reference/exposure.md lists the settings."
+)
+
+
+async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIterator[CheckResult]:
+    """Yield the weaknesses of this operator's organizations in a cluster, or one good result for each. Raises ApiError."""
+    find_exposures = platform(network.platform.type).checks().find_exposures
+    if find_exposures is None:
+        return
+    kinds = {**_KINDS, **GATEWAYS[network.gateway.type].route_kinds}
+    for organization in network.organizations:
+        if organization.cluster != access.name or not organization.managed:
+            continue
+        namespace = namespace_of(network, organization)
+        lists = await gather_all(_list_objects(access, version, kind, namespace) for kind, version in kinds.items())
+        objects = NamespaceObjects({kind: items for kind, items in zip(kinds, lists, strict=True) if items is not None})
+        result = CheckResult(
+            id=OBJECTS,
+            category="exposure",
+            cluster=access.name,
+            target=f"organization {organization.name}",
+            status="ok",
+            summary="its objects show no known password and no needless right",
+            facts={"organization": organization.name},
+        )
+        exposures = list(find_exposures(network, organization, objects))
+        for exposure in exposures:
+            fields = {"summary": exposure.cause, "code": exposure.code, "evidence": exposure.evidence}
+            # views keep one result for each check and target
+            target = f"{result.target} ({exposure.code.removeprefix('exposure-')})"
+            yield result.model_copy(
+                update={**fields, "target": target, "status": "warning", "remedy": exposure.remedy or None}
+            )
+        unread_kinds = sorted(kinds.keys() - objects.by_kind.keys())
+        if unread_kinds or not objects.workloads:
+            reason = f"you may not list {', '.join(unread_kinds)}" if unread_kinds else "it has no nodes"
+            yield result.model_copy(update={"status": "skipped", "summary": f"not fully checked: {reason}"})
+        elif not exposures:
+            yield result
+
+
+async def read_warnings(network: Network, kubeconfig: str | None) -> list[CheckResult]:
+    """Return the weaknesses that the objects of this operator's organizations show. Clusters that do not answer are left out."""
+    names = {organization.cluster for organization in network.organizations if organization.managed}
+    clusters, _ = await connect_each(network, names, kubeconfig, connect_client)
+    results: list[CheckResult] = []
+    try:
+        for access in clusters.values():
+            with contextlib.suppress(ApiError):
+                results += [result async for result in check_objects(network, access)]
+    finally:
+        await close_connections(clusters.values())
+    return [add_remedy(network, result, fails=False) for result in results if result.status == "warning"]
+
+
+async def _list_objects(
+    access: ConnectedCluster, version: str, kind: str, namespace: str
+) -> list[MutableObject] | None:
+    """The objects of a kind, without the values of Secrets. None if the user may not list them."""
+    fields = WITHOUT_HELM_RECORDS if kind == "Secret" else None
+    try:
+        items = await access.client.list(version, kind, namespace, fields=fields)
+    except ApiError as error:
+        if error.status in (403, 404):
+            return None if error.status == 403 else []
+        raise
+    if kind == "Secret":
+        return [
+            {"metadata": {"name": item["metadata"]["name"]}, "data": dict.fromkeys(item.get("data") or {}, "")}
+            for item in items
+        ]
+    return list(items)
+
+
+def add_remedy(network: Network, result: CheckResult, *, fails: bool) -> CheckResult:
+    """Return a warning about exposure with its remedy, as a failure if `fails`. Other results stay as they are."""
+    if result.category != "exposure" or result.status != "warning":
+        return result
+    update: dict[str, str] = {"status": "failed"} if fails else {}
+    if result.remedy is None:
+        adopted_names = {
+            organization.name for organization in network.organizations if organization.state == "existing"
+        }
+        if result.facts.get("organization") in adopted_names:
+            update["remedy"] = _ADOPTED
+        else:
+            update["remedy"] = "Close the network to strangers. Its nodes restart one at a time."
+            update["command"] = "bevel-tui close --preset FILE"
+    return result.model_copy(update=update)

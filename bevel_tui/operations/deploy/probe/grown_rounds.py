@@ -1,0 +1,95 @@
+"""End the grown round timeouts of validators, which `Health` recognises by their state.
+
+Validators without a quorum double their timeout in each round. Those that return begin with the first round, so they
+meet the others only after longer than the outage has lasted. A restart of all validators resets the timers. The ledger
+is stopped already, so they restart together.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable, Sequence
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.operations.deploy.probe.ledger_verdict import read_health
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.running.node_roles import list_consensus_sets
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+
+#: seconds between two readings
+_AGAIN = 2.0
+#: seconds for which restarted validators may make no block. The checks then report it
+_PATIENCE = 420.0
+
+
+async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
+    """Restart the validators of a running network if their timeouts have grown. Raises ApiError.
+
+    Only the step in the cluster of the first validator acts, so that they restart once.
+    """
+    validators = list_validators(ctx) if platform(ctx.network.platform.type).checks().round_timers else []
+    running = [
+        node for node in validators if node.managed and node.id in ctx.decisions and ctx.decisions[node.id].records
+    ]
+    if not running or running[0].cluster != step.cluster:
+        return
+    await ctx.progress.wait_for_success([node.id for node in running if node.cluster == step.cluster])
+    health = None
+
+    async def is_decided() -> bool:
+        nonlocal health
+        health = await read_health(ctx.network, ctx.plan, ctx.clusters)
+        return health is None or health.answer != "unknown" or not _has_new_nodes(health)
+
+    async def has_blocks() -> bool:
+        current = await read_health(ctx.network, ctx.plan, ctx.clusters)
+        return current is not None and current.answer == "yes"
+
+    await wait_until(ctx, is_decided, _PATIENCE)
+    if health is not None and health.has_grown_rounds:
+        await restart_validators(ctx, step, validators, has_blocks)
+
+
+def _has_new_nodes(health: Health) -> bool:
+    return any(state.figures and state.settled > time.time() for state in health.nodes)
+
+
+def list_validators(ctx: RunContext) -> list[ReleaseStep]:
+    """The releases of all validators, those of other operators included."""
+    validator_ids = {step_id for step_id, role in find_roles(ctx.network).items() if role == "validator"}
+    return [node for node in ctx.plan.steps if isinstance(node, ReleaseStep) and node.id in validator_ids]
+
+
+async def restart_validators(
+    ctx: RunContext, step: Step, validators: Sequence[ReleaseStep], has_blocks: Callable[[], Awaitable[bool]]
+) -> None:
+    """Delete the pods of all validators and wait for a block. If other operators have some, only warn. Raises ApiError."""
+    if foreign_names := [node.release for node in validators if not node.managed]:
+        text = f"The ledger makes no blocks. If that lasts, ask all operators to restart their validators together: {', '.join(foreign_names)}."
+        ctx.emit(Notice(level="warning", step=step.id, cluster=step.cluster, text=text))
+    elif not ctx.cancel.stopping.is_set():
+        text = "bevel-tui is restarting all validators, because their round timeouts have grown."
+        ctx.emit(Notice(step=step.id, cluster=step.cluster, text=text))
+        await gather_all(ctx.access(node).client.delete(locate_pod(node)) for node in validators)
+        ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to make a block",)))
+        await wait_until(ctx, has_blocks, _PATIENCE)
+
+
+def locate_pod(validator: ReleaseStep) -> ObjectRef:
+    """The pod of a validator."""
+    return ObjectRef("v1", "Pod", f"{list_consensus_sets(validator)[0].name}-0", validator.namespace)
+
+
+async def wait_until(ctx: RunContext, is_reached: Callable[[], Awaitable[bool]], seconds: float) -> bool:
+    """Whether a state is reached in time, and before the user stops the run."""
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + seconds
+    while not await is_reached():
+        if loop.time() > deadline or await ctx.cancel.pause(_AGAIN):
+            return False
+    return True

@@ -1,0 +1,144 @@
+"""The Ledger line of `check` and of a deployment: the `Health` of `status`, from a snapshot of only what that needs."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.nodes.node_answers import ask_nodes
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.network.model import Network
+from bevel_tui.network.save import dump
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.network_record import HOME
+from bevel_tui.records.objects import Object
+from bevel_tui.records.snapshot import (
+    ClusterSnapshot,
+    NetworkFacts,
+    PlannedEndpoint,
+    Snapshot,
+    SnapshotStep,
+    object_key,
+)
+from bevel_tui.records.steps import AddressStep, ReleaseStep
+
+_API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
+#: seconds between two attempts
+_AGAIN = 5.0
+
+
+async def judge_ledger(
+    network: Network,
+    plan: PlanLike,
+    clusters: Mapping[str, ConnectedCluster],
+    results: Sequence[CheckResult],
+    retry: float,
+    *,
+    holds_lease: bool = False,
+) -> CheckResult | None:
+    """The check ``ledger-works``, after the other `results`. It is repeated for `retry` seconds while only this line fails.
+
+    None if no cluster can forward ports. `holds_lease`: the caller is the run that changes the network.
+    """
+    deadline = time.monotonic() + retry
+    while snapshot := await _read_snapshot(network, plan, clusters, results, holds_lease=holds_lease):
+        (line,) = list_ledger_lines(snapshot)
+        has_other_failure = any(result.status == "failed" for result in results)
+        if line.status != "failed" or has_other_failure:
+            return line
+        if holds_lease and not all(organization.managed for organization in network.organizations):
+            return line.model_copy(update={"status": "warning"})  # the other operators may deploy later
+        if time.monotonic() + _AGAIN > deadline:
+            return line
+        await asyncio.sleep(_AGAIN)
+    return None
+
+
+async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
+    """The health of the nodes, for the run that holds the Lease. None if no cluster can forward ports."""
+    snapshot = await _read_snapshot(network, plan, clusters, (), holds_lease=True)
+    return None if snapshot is None else judge_health(snapshot, snapshot.networks[0])
+
+
+async def _read_snapshot(
+    network: Network,
+    plan: PlanLike,
+    clusters: Mapping[str, ConnectedCluster],
+    results: Sequence[CheckResult],
+    *,
+    holds_lease: bool,
+) -> Snapshot | None:
+    clients = {name: access.client for name, access in clusters.items() if isinstance(access.client, KubeClient)}
+    if not clients:
+        return None
+    facts = _describe_network(network, plan)
+    reads = (_read_cluster(facts, clusters[name], client, holds_lease=holds_lease) for name, client in clients.items())
+    snapshot = Snapshot(time.time(), tuple(await asyncio.gather(*reads)), (facts,), tuple(results))
+    answers, figures = await ask_nodes(snapshot, facts, clients)
+    return replace(snapshot, answers=answers, ledgers=figures)
+
+
+def _describe_network(network: Network, plan: PlanLike) -> NetworkFacts:
+    releases = [step for step in plan.steps if isinstance(step, ReleaseStep)]
+    gateways = {
+        step.cluster: f"{step.service.namespace}/{step.service.name}"
+        for step in plan.steps
+        if isinstance(step, AddressStep)
+    }
+    return NetworkFacts(
+        network.name,
+        document=dump(network),
+        clusters={cluster.name: cluster.context for cluster in network.clusters},
+        steps=tuple(
+            SnapshotStep(
+                step.id,
+                step.kind,
+                step.cluster,
+                step.namespace,
+                step.organization,
+                step.release,
+                renders=tuple(object_key(item.ref.kind, item.ref.namespace, item.ref.name) for item in step.expects),
+                managed=step.managed,
+            )
+            for step in releases
+        ),
+        endpoints=tuple(
+            PlannedEndpoint(
+                e.id, e.cluster, e.organization, e.release, e.host, e.port, e.service, gateways.get(e.cluster, "")
+            )
+            for step in releases
+            for e in step.endpoints
+        ),
+    )
+
+
+async def _read_cluster(
+    network: NetworkFacts, access: ConnectedCluster, client: KubeClient, *, holds_lease: bool
+) -> ClusterSnapshot:
+    steps = (step for step in network.steps if step.cluster == access.name and step.organization and step.managed)
+    namespaces = sorted({str(step.namespace) for step in steps})
+    requests = {kind: (version, namespaces) for kind, version in _API_VERSIONS.items()}
+    requests["Node"] = ("v1", [""])
+    if not holds_lease:
+        requests["Lease"] = ("coordination.k8s.io/v1", [HOME])
+    lists = await asyncio.gather(*(_list_objects(client, kind, *request) for kind, request in requests.items()))
+    objects = {kind: several for kind, several in zip(requests, lists, strict=True) if several is not None}
+    is_simulated = access.simulation is not None
+    return ClusterSnapshot(access.name, time.time(), objects, simulated=is_simulated, namespaces=tuple(namespaces))
+
+
+async def _list_objects(
+    client: KubeClient, kind: str, api_version: str, namespaces: Iterable[str]
+) -> tuple[Object, ...] | None:
+    """None if they cannot be read."""
+    try:
+        return tuple([obj for name in namespaces for obj in await client.list(api_version, kind, name or None)])
+    except ApiError:
+        return None

@@ -1,0 +1,488 @@
+"""The DNS gate and the final checks of a run. Connects `reachability` with the run's clusters."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
+from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.clusters.probe_pod import place_in, run_probe
+from bevel_tui.clusters.route_objects import Routes
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.dns.addresses import nodes_or_none
+from bevel_tui.operations.deploy.dns.external_dns import check_external_dns
+from bevel_tui.operations.deploy.probe import exposure
+from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.platforms.common.checks import BetweenNodes, ReachedNode
+from bevel_tui.platforms.common.pod_commands import nothing_sent
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.checks import SOCKETS, Ready, check_cluster
+from bevel_tui.reachability.connection_probes import CONNECTIONS
+from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
+from bevel_tui.reachability.dns.resolver import Resolver
+from bevel_tui.reachability.dns.updates import Key, Updater, UpdateResult
+from bevel_tui.reachability.dns.wait import PATIENCE, GateState, gate
+from bevel_tui.reachability.dns.zone_changes import read_changes
+from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
+from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
+from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
+from bevel_tui.reachability.probe_pod import cluster_paths, services
+from bevel_tui.reachability.probe_pod.script import HostQuestion
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.events import DnsRecord
+from bevel_tui.records.objects import get_spec
+from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
+from bevel_tui.records.text.address_names import read_address
+
+#: timeout in seconds for a name server when a run only determines the necessary changes
+FORESEE = 2.0
+#: seconds between two probes from inside; resolvers there may have cached a negative answer from before the records
+#: existed
+_AGAIN = 5.0
+
+
+class LiveReach:
+    """Implements `Reach` with a resolver and a dialer for each cluster. Simulated clusters provide the routes to
+    their names and ports."""
+
+    def __init__(self, network: Network, options: RunOptions) -> None:
+        self._network = network
+        self._options = options
+        self._platform = platform(network.platform.type)
+        self._checks = self._platform.checks()
+        self._sockets = asyncio.Semaphore(SOCKETS)
+        self._resolvers: dict[str, Resolver] = {}
+        #: cluster by address of its gateway, for all addresses read so far; the checks of all clusters share it
+        self._gateways: dict[str, str] = {}
+        #: clusters that were checked, by name
+        self._checked: dict[str, ConnectedCluster] = {}
+        #: cluster and domain by the owner id of their external-dns
+        self._owners: dict[str, tuple[str, str]] = {}
+        #: whether a DNS step has waited for names; only a deployment starts pods without being asked
+        self._is_deploying = False
+        #: the address at which the checks have found each host; this machine may not resolve it
+        self._host_addresses: dict[str, str] = {}
+
+    def _choose_resolver(self, access: ConnectedCluster) -> Resolver:
+        if access.name not in self._resolvers:
+            self._resolvers[access.name] = make_resolver(access, self._network, make_dialer(access))
+        return self._resolvers[access.name]
+
+    async def gate(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+    ) -> AsyncGenerator[GateState]:
+        """Report the state of the domain until it leads to the gateway."""
+        simulated = access.simulation is not None
+        resolver = self._choose_resolver(access)
+        is_single_look = patience == 0
+        self._is_deploying |= not is_single_look
+        pods = (
+            None
+            if is_single_look or read_address(step.domain)
+            else self._prepare_pods(access, step.hosts, addresses, in_background=True)
+        )
+        states = gate(
+            step.domain,
+            step.hosts,
+            addresses,
+            resolver=replace(resolver, pods=pods),
+            mode=step.mode,
+            ttl=self._network.dns.ttl,
+            # Simulated records appear in simulated time, so query more often.
+            first=0.2 if simulated else 1.0,
+            longest=1.0 if simulated else 5.0,
+            patience=PATIENCE if patience is None else patience,
+        )
+        try:
+            async for state in states:
+                if state.ready and not is_single_look:
+                    yield state
+                    continue
+                changes = await read_changes(resolver, self.records(step, addresses), addresses)
+                wanted = tuple(record for change in changes for record in change.wanted)
+                yield replace(state, changes=changes, records=wanted, zone_lines=zone_lines(wanted))
+        finally:
+            if pods is not None:
+                await pods.close()
+
+    def _prepare_pods(
+        self, access: ConnectedCluster, hosts: Iterable[str], addresses: Sequence[str], *, in_background: bool = False
+    ) -> PodNames | None:
+        """The cluster's own view of names, if this run may start pods. Simulated pods have the same name server as this machine."""
+        place, vantage = place_in(self._network, access.name), self._options.vantage
+        may_start = vantage != "here" and (vantage is not None or self._is_deploying)
+        if place is None or access.simulation is not None or not may_start:
+            return None
+
+        async def ask(names: Sequence[str]) -> Mapping[str, tuple[str, ...]] | None:
+            sight = (await self.resolve_inside(access, place.namespace, names)).sight
+            return None if sight is None else sight.names
+
+        return PodNames(
+            ask,
+            (host for host in hosts if not is_ip(host)),
+            (address for address in addresses if not is_ip(address)),
+            expects_private_zone=any(map(is_private, addresses)),
+            in_background=in_background,
+        )
+
+    async def publish(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
+    ) -> UpdateResult:
+        """Write the records. The sandbox's server accepts unsigned updates, so that a rehearsal needs no key."""
+        updater = self._make_updater(access, step, secret)
+        return await updater.publish(step.domain, self.records(step, addresses), self._network.name, friends)
+
+    async def foresee(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
+    ) -> UpdateResult:
+        """The changes that `publish` would make now. The queries need no key."""
+        updater = self._make_updater(access, step, "", timeout=FORESEE)
+        return await updater.foresee(step.domain, self.records(step, addresses), self._network.name, friends)
+
+    async def withdraw(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
+    ) -> UpdateResult:
+        """Remove the records."""
+        return await self._make_updater(access, step, secret).withdraw(step.domain, self._network.name, addresses)
+
+    async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
+        """Whether the record that marks bevel-tui's changes exists."""
+        return await self._make_updater(access, step, "").marked(step.domain)
+
+    def _make_updater(self, access: ConnectedCluster, step: DnsStep, secret: str, timeout: float = 5.0) -> Updater:
+        if step.update is None:
+            raise ValueError(f"{step.id} has no server that accepts updates")
+        if access.simulation is not None:
+            return Updater(make_dialer(access), access.simulation.dns, None, timeout)
+        key = Key(step.update.key_name, step.update.key_algorithm, secret)
+        return Updater(make_dialer(access), step.update.server, key, timeout)
+
+    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+        """Whether the domain leads to the gateway. None if no authoritative server answers.
+
+        Queries a name without a record of its own, so that the wildcard record answers.
+        """
+        resolver = self._choose_resolver(access)
+        lookup = await resolver.lookup(f"{PROBE_LABEL}.{step.domain}")
+        if lookup.outcome in {"no-authority", "timeout"}:
+            return None
+        names = [address for address in addresses if not is_ip(address)]
+        behind = await resolver.find_gateway_addresses(addresses)
+        gateway_ips = {normalize_address(address) for address in (*addresses, *behind) if is_ip(address)}
+        aliases = {name.rstrip(".").lower() for name in lookup.chain}
+        return bool(
+            gateway_ips & {*map(normalize_address, lookup.addresses)}
+            or aliases & {name.rstrip(".").lower() for name in names}
+        )
+
+    async def try_gateway(
+        self, access: ConnectedCluster, endpoints: Sequence[Endpoint], addresses: Sequence[str]
+    ) -> dict[str, str]:
+        """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
+        probes = {**CONNECTIONS, **self._checks.probes, **self._checks.preliminary_probes}
+        failures: dict[str, str] = {}
+
+        async def ask(endpoint: Endpoint, address: str) -> None:
+            node = await self._open_interface(access, endpoint)
+            try:
+                await probes[endpoint.probe].ask(endpoint, replace(node.target, via=address), node.trust)
+            except ProbeError as error:
+                failures[endpoint.id] = f"{endpoint.url} at {address}: {error.words}"
+
+        await asyncio.gather(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
+        return failures
+
+    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
+        """Check the external-dns that should create a domain's records. Raises ApiError."""
+        return await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
+
+    def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
+        """The records that the domain's zone must contain."""
+        return records(step.domain, addresses, self._network.dns.ttl, step.hosts, step.mode)
+
+    async def check(
+        self,
+        access: ConnectedCluster,
+        step: CheckStep,
+        gateway: AddressStep | None,
+        retry: float,
+        *,
+        settled: bool = False,
+        ready: Ready | None = None,
+    ) -> AsyncIterator[CheckResult]:
+        """Run all checks of a cluster's endpoints, and repeat failed ones for `retry` seconds. Raises ApiError."""
+        questions = self._checks.nodes(self._network, settled, False)
+        probes = self._checks.probes if settled else {**self._checks.probes, **self._checks.preliminary_probes}
+        fails = self._options.fail_on_exposure
+        async for result in self._check_endpoints(
+            access, step, gateway, retry, questions, probes, ready, self._checks.exposure_probes
+        ):
+            yield exposure.add_remedy(self._network, result, fails=fails)
+        if ready is not None:
+            await ready(None)
+        async for result in exposure.check_objects(self._network, access):
+            yield exposure.add_remedy(self._network, result, fails=fails)
+
+    async def _check_endpoints(
+        self,
+        access: ConnectedCluster,
+        step: CheckStep,
+        gateway: AddressStep | None,
+        retry: float,
+        questions: NodeQuestions,
+        probes: Mapping[str, ProtocolProbe],
+        ready: Ready | None = None,
+        exposure_probes: Mapping[str, Ask] | None = None,
+    ) -> AsyncIterator[CheckResult]:
+        self._checked[step.cluster] = access
+        addresses, ports, service = await _read_gateway(access, gateway)
+        if any(endpoint.node_port for endpoint in step.endpoints):
+            addresses = await nodes_or_none(access.client)
+        self._gateways.update(dict.fromkeys(addresses, step.cluster))
+        cluster = self._network.cluster(step.cluster)
+        if gateway is not None and addresses and step.domain and self._network.dns_mode(cluster) == "external-dns":
+            yield await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
+        doors = dict((await read_dialer(access)).routes)
+        trust = {} if ready is not None else await read_ca_certificates(access, step.endpoints)
+        tokens = {} if ready is not None else await read_tokens(access, step.endpoints)
+
+        async def started(endpoint: Endpoint | None) -> None:
+            """Wait for a component, then read its certificate and, in a simulated cluster, its port. Neither exists
+            earlier."""
+            if ready is not None:
+                await ready(endpoint)
+                trust.update(await read_ca_certificates(access, (endpoint,) if endpoint is not None else ()))
+                tokens.update(await read_tokens(access, (endpoint,) if endpoint is not None else ()))
+                doors.update((await read_dialer(access)).routes)
+
+        pods = self._prepare_pods(access, (endpoint.host for endpoint in step.endpoints if endpoint.exposed), addresses)
+        results = check_cluster(
+            step.cluster,
+            step.endpoints,
+            step.domain,
+            addresses=addresses,
+            service_ports=ports,
+            resolver=replace(self._choose_resolver(access), pods=pods),
+            dialer=Dialer(doors),
+            trust=trust,
+            tokens=tokens,
+            probes=probes,
+            timeout=self._network.probe.timeout,
+            retry=retry,
+            service=service,
+            context=access.context,
+            ttl=self._network.dns.ttl,
+            sockets=self._sockets,
+            nodes=questions,
+            exposure_probes=exposure_probes,
+            edge=Routes(access, self._network, step, gateway).read if gateway is not None else None,
+            others=self._gateways,
+            ready=started if ready is not None else None,
+        )
+        try:
+            async for result in results:
+                if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
+                    self._host_addresses[result.target] = result.facts["addresses"].split()[0]
+                yield result
+        finally:
+            if pods is not None:
+                await pods.close()
+
+    def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
+        """Compare the nodes of a cluster with those of all others: whether they have the same ledger, its state, and
+        missing peers."""
+        return [result for compare in self._checks.compare for result in compare(rounds.results, cluster)]
+
+    async def transactions(self, rounds: CheckRounds) -> list[CheckResult]:
+        """Send the platform's transactions without value, and return one result for each kind."""
+        results = []
+        has_routes = self._network.exposure.rpc != "none"
+        pod_transaction = self._checks.pod_transaction if has_routes else self._checks.transaction_inside
+        if self._checks.transaction is not None:
+            nodes = await self._list_reached_nodes(rounds)
+            if has_routes:
+                results.append(await self._between_nodes(rounds, nodes, self._checks.transaction))
+            if self._checks.private_transaction is not None:
+                looks = list(rounds.looks.values())
+                private = await self._checks.private_transaction(self._network, nodes, looks, rounds.endpoints)
+                results += [private] if private is not None else []
+        if pod_transaction is not None:
+            unwanted = "" if self._network.probe.pods else "the preset disables pods for checks (probe.pods)"
+            if self._options.vantage == "here":
+                unwanted = "it needs a pod, but --from here runs tests only from this machine"
+            pods = ClusterPods(self._network, self._checked, unwanted)
+            results.append(await pod_transaction(self._network, pods))
+        if not results:
+            reason = self._checks.no_transaction or f"bevel-tui cannot send a transaction on {self._platform.title}"
+            results.append(self._nothing_sent(rounds, reason))
+        return results
+
+    async def _list_reached_nodes(self, rounds: CheckRounds) -> list[ReachedNode]:
+        """The nodes that accept transactions and answer from here."""
+        answered = {r.target for r in rounds.results if r.id == "protocol" and r.status == "ok"}
+        return [
+            ReachedNode(endpoint, await self._open_interface(self._checked[cluster], endpoint))
+            for cluster, endpoints in sorted(rounds.endpoints.items())
+            for endpoint in endpoints
+            if endpoint.probe == self._checks.transaction_probe and endpoint.exposed and endpoint.url in answered
+        ]
+
+    async def _between_nodes(
+        self, rounds: CheckRounds, reached: Sequence[ReachedNode], send: BetweenNodes
+    ) -> CheckResult:
+        """Send a transaction from one cluster to all others, or between two nodes of a single cluster."""
+        nodes = [node.interface for node in reached]
+        receivers = [node for node in nodes[1:] if node.cluster != nodes[0].cluster] or nodes[1:]
+        if not receivers:
+            return self._nothing_sent(rounds, "fewer than two nodes are reachable from this machine")
+        one_each = {node.cluster: node for node in reversed(receivers)}
+        return await send(self._network, nodes[0], list(one_each.values()))
+
+    def _nothing_sent(self, rounds: CheckRounds, reason: str) -> CheckResult:
+        return nothing_sent(self._network, min(rounds.endpoints, default=self._network.clusters[0].name), reason)
+
+    async def _open_interface(self, access: ConnectedCluster, endpoint: Endpoint) -> NodeInterface:
+        """A node's interface, with the same connection as in `check_cluster`."""
+        dialer = await read_dialer(access)
+        via = endpoint.host
+        if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
+            via = self._host_addresses.get(endpoint.host) or next(
+                iter((await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)).addresses),
+                endpoint.host,
+            )
+        target = Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets)
+        pem = (await read_ca_certificates(access, (endpoint,))).get(endpoint.id)
+        token = (await read_tokens(access, (endpoint,))).get(endpoint.id)
+        trust = None if pem is None else Trust(pem, endpoint.certificate_names, token)
+        return NodeInterface(access.name, endpoint.url, target, trust)
+
+    async def settled(
+        self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
+    ) -> AsyncIterator[CheckResult]:
+        """Repeat the checks of a cluster's nodes, peers and blocks that `check` may have run too early.
+
+        Nodes of other operators may start later, so they are not reported as missing.
+        """
+        repeated_probes = self._checks.asked_again(self._network)
+        nodes = tuple(endpoint for endpoint in step.endpoints if endpoint.probe in repeated_probes)
+        if nodes:
+            questions = self._checks.nodes(self._network, True, True)
+            async for result in self._check_endpoints(
+                access, replace(step, endpoints=nodes), gateway, retry, questions, self._checks.probes
+            ):
+                if result.id == "protocol" or result.id.startswith("ledger-"):
+                    yield result
+
+    async def inside(
+        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
+    ) -> AsyncIterator[CheckResult]:
+        """Check every gateway from a pod of the cluster. Yields the results, including the cluster's row of the
+        matrix."""
+        earlier_results = cluster_paths.results_by_cluster(rounds.results)
+        questions_by_cluster = {
+            to: cluster_paths.questions(rounds.endpoints[to], earlier_results.get(to, cluster_paths.LocalResults()))
+            for to in rounds.endpoints
+        }
+        own_endpoints = rounds.endpoints.get(access.name, ())
+        other_node_count = sum(e.health is not None for each in rounds.endpoints.values() for e in each) - 1
+        health, probes = self._checks.health, self._checks.pod_probes(self._network)
+        everything = [question for questions in questions_by_cluster.values() for question in questions]
+        everything += [*(health.questions(own_endpoints) if health else ()), *services.questions(own_endpoints, probes)]
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + retry
+        while True:
+            own_look = await self._run_probe(access, everything)
+            heals = cluster_paths.may_heal(own_look, questions_by_cluster, earlier_results) or services.may_heal(
+                own_look, own_endpoints, probes
+            )
+            heals = heals or (health is not None and health.may_heal(own_look, own_endpoints, other_node_count))
+            if not heals or loop.time() + _AGAIN > deadline:
+                break
+            await asyncio.sleep(_AGAIN)
+        for result in (
+            *services.judge(own_look, own_endpoints, probes),
+            *(health.judge(own_look, own_endpoints, other_node_count) if health else ()),
+        ):
+            yield result
+        rounds.looks[access.name] = own_look
+        rounds.inside.leave(step)
+        await rounds.inside.wait()
+        if health is not None:
+            for result in health.compare(rounds.looks.values(), rounds.endpoints, own_look.cluster, rounds.results):
+                yield result
+        for result in cluster_paths.judge(
+            list(rounds.looks.values()), questions_by_cluster, earlier_results, only=own_look.cluster
+        ):
+            yield result
+
+    async def resolve_inside(
+        self, access: ConnectedCluster, namespace: str, names: Sequence[str]
+    ) -> cluster_paths.PodReport:
+        """Resolve these names in a pod in `namespace`."""
+        place = place_in(self._network, access.name)
+        if place is None or not self._network.probe.pods:
+            return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
+        questions = [HostQuestion(name) for name in names]
+        inside = replace(place, namespace=namespace)
+        return await run_probe(access, self._network, inside, questions, patience=self._network.probe.timeout)
+
+    async def _run_probe(self, access: ConnectedCluster, questions: list[HostQuestion]) -> cluster_paths.PodReport:
+        if not self._network.probe.pods:
+            return cluster_paths.PodReport(access.name, skipped="the preset disables pods for checks (probe.pods)")
+        place = place_in(self._network, access.name)
+        if place is None:
+            return cluster_paths.PodReport(access.name, skipped="none of your organizations is in this cluster")
+        if not questions:
+            return cluster_paths.PodReport(
+                access.name, namespace=place.namespace, skipped="none of the network's host names resolves"
+            )
+        return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
+
+    async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
+        """Check another operator's cluster from here. Failures are warnings. Raises ApiError."""
+        # nodes with a token tell their blocks only to an operator who can read it
+        tokens = await read_tokens(near, step.endpoints) if near.name == step.cluster else {}
+        trust = await read_ca_certificates(near, (endpoint for endpoint in step.endpoints if endpoint.id in tokens))
+        async for result in check_cluster(
+            step.cluster,
+            [endpoint if endpoint.id in trust else replace(endpoint, trust=None) for endpoint in step.endpoints],
+            step.domain,
+            addresses=(),
+            service_ports=None,
+            resolver=self._choose_resolver(near),
+            dialer=await read_dialer(near),
+            trust=trust,
+            tokens=tokens,
+            probes=self._checks.probes,
+            timeout=self._network.probe.timeout,
+            ttl=self._network.dns.ttl,
+            sockets=self._sockets,
+            foreign=True,
+        ):
+            yield result
+
+
+async def _read_gateway(
+    access: ConnectedCluster, gateway: AddressStep | None
+) -> tuple[tuple[str, ...], tuple[int, ...] | None, str]:
+    """The addresses of a cluster's gateway, its ports (None without a Service), and its name."""
+    from bevel_tui.records.kubernetes.readiness import balancer_addresses
+
+    if gateway is None:
+        return (), None, "gateway"
+    name = f"{gateway.service.namespace}/{gateway.service.name}"
+    service = await read_gateway_service(access.client.get, gateway)
+    if service is None:
+        return (), None, name
+    ports = tuple(int(port.get("port") or 0) for port in get_spec(service).get("ports") or ())
+    return balancer_addresses(service), ports, name

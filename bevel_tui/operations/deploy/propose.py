@@ -1,0 +1,178 @@
+"""Observe and decide: the part that all commands share. Nothing here changes a cluster or starts a run."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import replace
+from functools import partial
+
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each, connect_some
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.chain_height import read_chain_height
+from bevel_tui.clusters.observe import Readers, begin_observation, observe
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.state import lease
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
+from bevel_tui.operations.deploy.ledger_access import read_ledger_members
+from bevel_tui.operations.deploy.losses.lost_volumes import read_newest_blocks
+from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.plan.decide.auto_domains import require_domains
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.network_state import describe_as_checks
+from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.removal_order import cluster_of, removal_order
+from bevel_tui.plan.running.ledger_members import LedgerMembers
+from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.steps import (
+    CheckStep,
+    ReleaseStep,
+)
+
+
+def make_command(name: CommandName, options: RunOptions, plan: Plan | None = None) -> Command:
+    """Return the command with those options that its decision depends on."""
+    return Command(
+        name,
+        allowed=tuple(options.allow_destructive),
+        forgotten=tuple(options.forget_clusters),
+        left_alone=tuple(options.left_alone),
+        purge=options.purge_data,
+        close=options.close,
+        corrections=options.corrections,
+        has_own_charts=options.charts is not None,
+        plan=plan,
+    )
+
+
+def list_used_clusters(plan: Plan, command: Command) -> set[str]:
+    """Return the clusters that a command connects to."""
+    if command.name == "deploy":
+        names = {cluster for step in plan.steps if step.managed for cluster in acting_in(step)}
+    elif command.name == "destroy":
+        names = {cluster_of(step) for step in removal_order(plan.steps)}
+    else:
+        names = {step.cluster for step in plan.steps if step.managed and isinstance(step, CheckStep | ReleaseStep)}
+    return names.difference(command.forgotten)
+
+
+async def make_proposal(
+    network: Network,
+    clusters: dict[str, ConnectedCluster],
+    command: Command,
+    options: RunOptions,
+    backends: BackendFactories,
+) -> Proposal:
+    """Observe and decide. Clusters that only the last deployment used are added to `clusters`. Raises BevelError."""
+    running = await observe(network, clusters, command, list_readers(clusters, options, backends))
+    return decide(network, running, command)
+
+
+def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, backends: BackendFactories) -> Readers:
+    """Return the readers for the questions that no API server answers."""
+
+    async def connect(question: FormerCluster) -> None:
+        opened, failures = await connect_each(
+            question.network, [question.cluster], options.kubeconfig, backends.connect
+        )
+        clusters.update(opened)
+        if failures:
+            raise failures[question.cluster]
+
+    async def read_blocks(question: NewestBlocks) -> Mapping[str, int]:
+        asked = [step for step in question.steps if isinstance(step, ReleaseStep) and step.id in question.nodes]
+        reach = backends.reach(question.network, options)
+        return await read_newest_blocks(reach, question.network, question.steps, clusters, asked)
+
+    async def read_height(question: ChainHeight) -> int | None:
+        return await read_chain_height(question.network, question.steps, clusters)
+
+    async def read_dns(question: HasDnsRecords) -> bool:
+        reach = backends.reach(question.network, options)
+        return await has_dns_records(reach, question.step, question.gateway, clusters[question.step.cluster])
+
+    return {
+        FormerCluster: connect,
+        LedgerMembers: partial(read_ledger_members, clusters),
+        NewestBlocks: read_blocks,
+        ChainHeight: read_height,
+        HasDnsRecords: read_dns,
+    }
+
+
+async def make_partial_proposal(
+    network: Network,
+    clusters: dict[str, ConnectedCluster],
+    command: Command,
+    options: RunOptions,
+    backends: BackendFactories,
+    *,
+    lacks_clusters: bool,
+) -> Proposal:
+    """Like `make_proposal`, for commands that only read and must work with what the user may see.
+
+    Without the keys, the state of the network is not judged. Without the records, the plan is that of the preset.
+    """
+    for name in dict.fromkeys((command.name, "read")):
+        try:
+            proposal = await make_proposal(network, clusters, replace(command, name=name), options, backends)
+        except BevelError as error:
+            if name == "read" and error.code is not Code.ACCESS_DENIED and not lacks_clusters:
+                raise
+        else:
+            if command.plan is None and not lacks_clusters:
+                require_domains(proposal.network, proposal.plan)
+            return proposal
+    plan = command.plan or command.planner(network, None)
+    return Proposal(command=command, running=begin_observation(network, clusters), network=network, plan=plan)
+
+
+@contextlib.asynccontextmanager
+async def propose(
+    network: Network,
+    options: RunOptions,
+    name: CommandName,
+    parts: BackendFactories | None = None,
+    plan: Plan | None = None,
+) -> AsyncIterator[tuple[Proposal, dict[str, ConnectedCluster]]]:
+    """Connect, observe and decide. Yields the proposal and the open clusters. Raises BevelError.
+
+    The commands ``read`` and ``check`` go on without clusters that cannot be used, as long as one can.
+    """
+    command, backends = make_command(name, options, plan), parts or Backends()
+    names = list_used_clusters(plan or command.planner(network, None), command)
+    if name in {"read", "check"}:
+        clusters, errors = await connect_some(network, names, options.kubeconfig, backends.connect)
+        deciding = make_partial_proposal(network, clusters, command, options, backends, lacks_clusters=bool(errors))
+    else:
+        clusters = await connect_all(network, names, options.kubeconfig, backends.connect)
+        deciding = make_proposal(network, clusters, command, options, backends)
+    try:
+        yield await deciding, clusters
+    finally:
+        await close_connections(clusters.values())
+
+
+async def check_state(network: Network, clusters: Mapping[str, ConnectedCluster]) -> list[CheckResult]:
+    """Return a failed check for each state that would block a deployment. Raises BevelError if that cannot be read."""
+    proposal = await make_proposal(network, dict(clusters), Command("check"), RunOptions(), Backends())
+    return await list_failed_checks(proposal, clusters)
+
+
+async def list_failed_checks(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> list[CheckResult]:
+    """Return the refusals of the network's state as checks. None counts while another run changes the network."""
+    checks = describe_as_checks(proposal)
+    with contextlib.suppress(ApiError):
+        if checks and any(
+            await gather_all(lease.is_held(each.client, proposal.network.name) for each in clusters.values())
+        ):
+            return []
+    return checks

@@ -1,0 +1,134 @@
+"""Completes a preset from the records of its running network, for commands that do not deploy."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_client, connect_each
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_revisions import release_records
+from bevel_tui.clusters.state import recorded_state
+from bevel_tui.network.context_option import use_access_of
+from bevel_tui.network.defaults import is_resolved, resolve_defaults
+from bevel_tui.network.history import Past
+from bevel_tui.network.model import Network
+from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.running.past import recall_past
+from bevel_tui.plan.running.running import Running
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.errors import BevelError
+
+#: seconds for an inventory that may replace example domains
+_PATIENCE = 10.0
+
+
+async def read_decided_network(network: Network, kubeconfig: str | None = None) -> Network:
+    """Return the Network with the domains that are decided in its clusters. Clusters that cannot be read decide nothing."""
+    if not network.has_undecided_domains:
+        return await _replace_example_domains(network, kubeconfig)
+    plan = build(network)
+
+    def decide_domains(running: Running) -> Network:
+        return auto_domains.decide_domains(network, plan, running, recall_past(network, running))
+
+    clusters, _ = await connect_each(network, _list_own_clusters(network), kubeconfig, connect_client)
+    try:
+        return await evaluate(decide_domains, begin_observation(network, clusters), clusters) if clusters else network
+    except BevelError:
+        return network
+    finally:
+        await close_connections(clusters.values())
+
+
+async def read_past(network: Network, options: RunOptions) -> Past | None:
+    """Connect to this operator's clusters and return the permanent facts of a network. Raises BevelError."""
+    clusters = await connect_all(network, _list_own_clusters(network), options.kubeconfig)
+    try:
+        return await evaluate(
+            lambda running: recall_past(network, running), begin_observation(network, clusters), clusters
+        )
+    finally:
+        await close_connections(clusters.values())
+
+
+def _list_own_clusters(network: Network) -> set[str]:
+    return {organization.cluster for organization in network.organizations if organization.managed}
+
+
+async def _replace_example_domains(network: Network, kubeconfig: str | None) -> Network:
+    applied = await _read_first_inventory(network, kubeconfig)
+    return network if applied is None else use_recorded_domains(network, (applied,))
+
+
+async def read_running_defaults(network: Network, kubeconfig: str | None = None) -> Network:
+    """Return the Network with what its preset omits as it was deployed, for pods that commands add to its namespaces.
+
+    Without an inventory, the network counts as new.
+    """
+    if is_resolved(network):
+        return network
+    return resolve_defaults(network, await _read_first_inventory(network, kubeconfig))
+
+
+async def read_deployed_network(network: Network, kubeconfig: str | None = None) -> Network | None:
+    """Return the preset that the clusters of a Network store, with its contexts. None if no cluster that responds has one."""
+    deployed = await _read_first_inventory(network, kubeconfig)
+    return None if deployed is None else use_access_of(network, deployed)
+
+
+async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
+    """Whether releases of this operator's organizations are installed. Raises BevelError and ApiError."""
+    own = [organization for organization in network.organizations if organization.managed]
+    clusters = await connect_all(network, {organization.cluster for organization in own}, kubeconfig)
+    try:
+        for organization in own:
+            records = await release_records(clusters[organization.cluster].client, namespace_of(network, organization))
+            if any(revisions[-1].network == network.name for revisions in records.values()):
+                return True
+        return False
+    finally:
+        await close_connections(clusters.values())
+
+
+async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
+    """Return the Network of the first inventory of a deployment that arrives, so that a lost cluster delays no command.
+
+    Without one, that of a stopped network counts, or that of a backup.
+    """
+    used = {organization.cluster for organization in network.organizations if organization.managed}
+    readings = [
+        asyncio.create_task(_read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig))
+        for cluster in network.clusters
+        if cluster.name in used
+    ]
+    histories = []
+    try:
+        for reading in asyncio.as_completed(readings, timeout=_PATIENCE):
+            histories.append(await reading)
+            if histories[-1].inventory and not histories[-1].inventory_backup:
+                break
+    except TimeoutError:
+        pass  # the command reports the clusters that do not respond
+    finally:
+        for task in readings:
+            task.cancel()
+        await asyncio.gather(*readings, return_exceptions=True)
+    with suppress(BevelError):  # of a newer version, which the command reports
+        if recorded_state.select_inventory(histories):
+            return recorded_state.recall_network(network.name, histories)
+    return None
+
+
+async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state.StoredHistory:
+    with suppress(BevelError, ApiError):
+        client = await connect_client(context, kubeconfig)
+        try:
+            return await recorded_state.read_history(client, network)
+        finally:
+            await client.close()
+    return recorded_state.StoredHistory()

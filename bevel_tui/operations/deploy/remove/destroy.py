@@ -1,0 +1,502 @@
+"""Removal of a network in a safe order. Data that the ledger needs is only deleted on request.
+
+Releases are removed in the reverse order of their installation. The first release of a namespace is removed last,
+because it owns the ServiceAccount and the scripts that the hooks of all other releases use. Gateways are removed when
+no other release needs them. Releases that another program applies, such as Argo CD, stay: it would create them again.
+
+Ledger data (volumes, key Secrets, genesis, namespaces) stays unless `purge_data` is set. To ensure this, releases are
+removed without their pre-delete hooks: in Bevel's charts these delete keys, sometimes also those of other releases.
+With `purge_data` the hooks run, because they also clean up Vault.
+
+`loss_gate` decides what else stays: the data of another network, and shared parts that others still need. `Removal`
+does only what the gate's permit allows.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Iterable, Mapping
+from functools import partial
+from typing import Literal
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.helm.driver import HelmDriver, Operation, Outcome
+from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
+from bevel_tui.clusters.observe import begin_observation, evaluate, evaluate_in
+from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
+from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
+from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
+from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.operations.deploy.confirm import confirm_proposal
+from bevel_tui.operations.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
+from bevel_tui.operations.deploy.dns.dns_cleanup import withdraw_records
+from bevel_tui.operations.deploy.install import aggregated_roles, terminating_crds
+from bevel_tui.operations.deploy.install.api_outage import (
+    check_response,
+    describe_error,
+    remedy_for,
+    retry_after_outage,
+)
+from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
+from bevel_tui.operations.deploy.remove import left_after_destroy
+from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
+from bevel_tui.operations.deploy.run.network_leases import hold_leases
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
+from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removals import is_removable, records_id
+from bevel_tui.plan.removal_order import (
+    cluster_of,
+    in_order,
+    removal_needs,
+    removal_order,
+    step_object,
+)
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, apply_to_each
+from bevel_tui.records.errors import Code
+from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
+from bevel_tui.records.kubernetes.permit import Permit
+from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.text.shell import kubectl
+
+_HOOK_TIMEOUT = 120
+#: timeout in seconds for the API server to delete the objects of a kind
+DEFINITION_GONE = 120.0
+#: timeout in seconds for a deleted claim; longer than the grace period of its pod
+CLAIM_GONE = 120.0
+#: by cluster: (namespace, release) -> release records
+Found = dict[str, dict[tuple[str, str], tuple[Record, ...]]]
+
+
+async def destroy_body(run: Run) -> bool:
+    """Run a removal. Return False if it was stopped before any change. Raises BevelError."""
+    if await purge_local_clusters(run):
+        return True
+    installed_releases = await run.cancel.unless_stopped(_prepare_removal(run))
+    if installed_releases is None:
+        return False
+    proposal, steps = run.proposal, run.proposal.all_steps
+    order = removal_order(steps)
+    staying_notices = [
+        *await _describe_staying_releases(run, order, installed_releases),
+        *loss_gate.describe_kept(proposal.refusals),
+    ]
+    for text in staying_notices:
+        run.emit(Notice(level="warning", text=text))
+    changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
+    if not changing and not staying_notices:
+        run.emit(Notice(text="No part of this network is installed."))
+        await left_after_destroy.report_ledger_data(run, steps)
+        return True
+    secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
+    run.emit.hide(secrets.values())
+    driver = await run.backends.driver(run.options, environment_without_secrets(run.plan.steps))
+    async with hold_leases(run, run.clusters, changing):
+        await confirm_proposal(run, changing)
+        for text in loss_gate.describe_kept(each for each in run.proposal.refusals if each not in proposal.refusals):
+            run.emit(Notice(level="warning", text=text))
+        if not run.options.purge_data:
+            await settle_before_removal(run)
+        await Removal(run, driver, installed_releases, run.proposal.permit).carry_out(order, removal_needs(steps))
+        if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
+            emptied = changing.intersection(_list_emptied_clusters(run.proposal))
+            last_inventory = recorded_state.select_inventory(
+                [proposal.running.records_in(name) for name in run.clusters]
+            )
+            await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
+            await left_after_destroy.report(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
+    return True
+
+
+def _list_emptied_clusters(proposal: Proposal) -> list[str]:
+    """Return the clusters whose inventory is deleted. With a purge, a founding record counts too."""
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    stored = {
+        name: proposal.running.records_in(name)
+        for name in proposal.running.clusters
+        if records_id(name) not in kept_ids
+    }
+    return [name for name, each in stored.items() if each.inventory or (each.founding and proposal.command.purge)]
+
+
+async def _prepare_removal(run: Run) -> Found:
+    """Connect, observe and decide. Return the installed releases. Raises BevelError."""
+    await run.open(list_used_clusters(run.plan, run.command))
+    run.adopt(await make_proposal(run.preset, run.clusters, run.command, run.options, run.backends))
+    run.proposal.enforce()
+    order = removal_order(run.proposal.all_steps)
+    for step in order:
+        run.progress.steps.setdefault(step.id, step)
+    run.started(order)
+    return await found_releases(run, order)
+
+
+async def found_releases(run: Run, steps: Iterable[Step]) -> Found:
+    """Return the present records of all releases in the namespaces of `steps`. Raises BevelError."""
+    places = sorted(
+        {(s.cluster, str(s.namespace)) for s in steps if isinstance(s, ReleaseStep) and s.cluster in run.clusters}
+    )
+    found = await evaluate(
+        lambda now: apply_to_each(lambda place: now.namespace(*place).releases, places),
+        begin_observation(run.network, run.clusters),
+        run.clusters,
+    )
+    records_by_cluster: Found = {}
+    for (cluster, namespace), releases in zip(places, found, strict=True):
+        records_by_cluster.setdefault(cluster, {}).update({(namespace, name): each for name, each in releases.items()})
+    return records_by_cluster
+
+
+async def _describe_staying_releases(run: Run, steps: Iterable[Step], installed_releases: Found) -> tuple[str, ...]:
+    """Return sentences about releases that other programs apply, which stay. Raises BevelError."""
+
+    async def one(step: ReleaseStep) -> tuple[ReleaseStep, ApplyingProgram] | None:
+        access = run.clusters[step.cluster]
+        try:
+            applied_releases = await _find_applying_program(step, access, installed_releases)
+        except ApiError as error:
+            raise cluster_error(access.client, error) from None
+        return None if applied_releases is None else (step, applied_releases)
+
+    planned = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in run.clusters]
+    applied_releases = [one for one in await gather_all(map(one, planned)) if one is not None]
+    foreign_notices = [
+        f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
+        for step in planned
+        if (records := _records_of(step, installed_releases)) and not is_removable(run.proposal, step, records)
+    ]
+    return (*staying_releases(applied_releases, purge=run.options.purge_data), *foreign_notices)
+
+
+def _records_of(step: ReleaseStep, installed_releases: Found) -> tuple[Record, ...]:
+    return installed_releases.get(step.cluster, {}).get((str(step.namespace), step.release), ())
+
+
+async def _find_applying_program(
+    step: ReleaseStep, access: ConnectedCluster, installed_releases: Found
+) -> ApplyingProgram | None:
+    """Return the program that would create a removed release again. Raises ApiError."""
+    if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
+        return None
+    is_recorded, name = bool(_records_of(step, installed_releases)), access.client.context
+    return await evaluate_in(access.client, lambda now: applied_by(step, partial(now.get, name), recorded=is_recorded))
+
+
+async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
+    name, proposal = run.plan.network_name, run.proposal
+    try:
+        has_founding = await access.client.get(recorded_state.ref(name)) is not None
+        if not has_founding and proposal.former_state is not None and not run.options.purge_data:
+            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_state, name))
+        await delete_records(access, name, proposal.permit, last_inventory)
+    except ApiError as error:
+        raise cluster_error(access.client, error) from None
+
+
+async def delete_records(
+    access: ConnectedCluster, network: str, permit: Permit, last_inventory: Mapping[str, str]
+) -> None:
+    """Delete the inventory. With a permit, also delete the other records, and bevel-tui's namespace if it has none left.
+
+    Without a permit, the network is stopped, and its founding record keeps `last_inventory`. Raises ApiError.
+    """
+    client = access.client
+    if not permit.allows("delete", records_id(access.name)):
+        await recorded_state.keep_inventory(access, network, last_inventory)
+        await inventory.remove(client, network)
+        return
+    await inventory.remove(client, network)
+    with permit.use(records_id(access.name), access.context, HOME):
+        await recorded_state.forget(client, network)
+        await received_bundles.forget(client, network)
+        home = await client.get(ObjectRef("v1", "Namespace", HOME))
+        other_records = await client.list("v1", "ConfigMap", HOME, labels=f"{MANAGED_BY}={US}")
+        if home is not None and is_ours(home) and not other_records:
+            await client.delete(ObjectRef("v1", "Namespace", HOME))
+
+
+class Removal:
+    """Performs removals.
+
+    `permit` says which steps are removed, and which of them lose their data. `kept` are objects that other steps need, by
+    cluster. `cancel` stops the removal (default: the stop requests of the run).
+    """
+
+    def __init__(
+        self,
+        run: Run,
+        driver: HelmDriver,
+        found: Found,
+        permit: Permit,
+        *,
+        kept: frozenset[tuple[str, ObjectRef]] = frozenset(),
+        cancel: Cancellation | None = None,
+    ) -> None:
+        self.run = run
+        self.driver = driver
+        self.found = found
+        self.permit = permit
+        self.kept = kept
+        self.cancel = cancel or run.cancel
+        #: (cluster, namespace) of releases that other programs apply
+        self._staying: set[tuple[str, str]] = set()
+        self._deleted_claims: set[tuple[str, ObjectRef]] = set()
+
+    async def carry_out(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
+        """Remove the steps of `order`, each after its `needs`. The run must know these steps."""
+        order = in_order(order, needs)
+        self.run.progress.needs.update({step.id: needs[step.id] for step in order})
+        options = self.run.options
+        tasks = [
+            Task(
+                step.id,
+                needs[step.id],
+                ("helm", f"helm/{step.cluster}") if isinstance(step, ReleaseStep) else (),
+                options.budget(step.kind),
+            )
+            for step in order
+        ]
+        capacity = {"helm": options.helm_processes}
+        capacity.update({f"helm/{name}": options.helm_per_cluster for name in self.run.clusters})
+        await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.observe())
+        # at the end, so that no release waits for the pods of another one
+        await gather_all(self._wait_for_claim(cluster, claim) for cluster, claim in self._deleted_claims)
+
+    async def _wait_for_claim(self, cluster: str, claim: ObjectRef) -> None:
+        """Wait until a deleted claim is gone, or warn. Kubernetes keeps it until the last pod that uses it has ended."""
+        access = self.run.clusters[cluster]
+        with contextlib.suppress(ApiError):
+            is_gone = await self.cancel.unless_stopped(until_gone(access.client, claim), CLAIM_GONE)
+            if is_gone or self.cancel.stopping.is_set():
+                return
+        text = (
+            f"Kubernetes has not confirmed the deletion of volume claim {claim.name}. To see which pod still uses it, run: "
+            f"{kubectl(access.context, claim.namespace)} describe pvc {claim.name}"
+        )
+        self.run.emit(Notice(level="warning", cluster=cluster, text=text, code="claim-stays"))
+
+    async def _remove_step(self, task: Task, hold: Hold) -> Result:
+        step = self.run.progress.steps[task.id]
+        if not self.permit.allows("uninstall", step.id):
+            shares = (v for v in self.run.proposal.refusals if v.row.outcome == "share" and step.id in v.effect.steps)
+            return Result("unchanged", f"stays: {next((refusal.reason for refusal in shares), 'it is still needed')}")
+        access = self.run.clusters[cluster_of(step)]
+        try:
+            with self.permit.use(step.id, access.context, (step_object(step) or step).namespace):
+                return await retry_after_outage(
+                    self.run, step, self.cancel, lambda _: self._remove_by_kind(step, access)
+                )
+        except ApiError as error:
+            if error.status == 401:
+                self.run.progress.codes.add(Code.ACCESS_DENIED)
+            retry_remedy = "Run the same command again. It skips objects that have already been removed."
+            return Result("failed", describe_error(access.context, error), remedy_for(error, retry_remedy))
+        except (Forbidden, NoAnswer) as error:
+            return Result("failed", error.message, error.remedy, code=str(error.code))
+
+    async def _remove_by_kind(self, step: Step, access: ConnectedCluster) -> Result:
+        if isinstance(step, ReleaseStep):
+            return await self._remove_release(step, access)
+        if isinstance(step, NamespaceStep):
+            return await self._delete_namespace(step, access)
+        if isinstance(step, DnsStep):
+            return await withdraw_records(self.run, step, access, self.cancel)
+        return await self._delete_object(step, access)
+
+    async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
+        records = _records_of(step, self.found)
+        applied = await _find_applying_program(step, access, self.found)
+        if applied is not None or (records and not is_removable(self.run.proposal, step, records)):
+            self._staying.add((step.cluster, str(step.namespace)))
+            if applied is not None:
+                return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
+            return Result("unchanged", "stays: bevel-tui did not create it")
+        purge = self.permit.allows("delete", step.id)
+        has_changed = False
+        if records:
+            await aggregated_roles.remove(access.client, step)
+            failed = await self._uninstall_release(step, access, hooks=purge and self._needs_hooks(step, records))
+            failed = failed or await self._definitions_gone(step, access)
+            if failed is not None:
+                return failed
+            await _delete_replaced_config_maps(step, access)
+            has_changed = True
+        # Completed hooks are not removed with the release. A later installation must not find their old results.
+        hooks = [item.ref for item in step.expects if item.hook and item.ref.kind in {"Job", "Pod"}]
+        for hook in (*hooks, *step.earlier_hooks):
+            has_changed = await access.client.delete(hook) or has_changed
+        if purge:
+            has_changed = await self._delete_data(step, access) or has_changed
+        return Result("ok" if has_changed else "unchanged")
+
+    def _needs_hooks(self, step: ReleaseStep, records: Iterable[Record]) -> bool:
+        """Whether the removal hooks have work to do. Those of a release that never worked fail likewise, and Helm waits for them."""
+        if not any(record.status in {"deployed", "superseded"} for record in records):
+            return False
+        if self.run.command.name != "deploy" or self.run.network.vault is not None:
+            return True
+        # an organization leaves: without Vault, its hooks only delete objects of a namespace that is deleted anyway
+        place = (step.cluster, step.namespace)
+        return not any(
+            isinstance(each, NamespaceStep) and (each.cluster, each.namespace) == place
+            for each in self.run.proposal.removed
+        )
+
+    async def _uninstall_release(self, step: ReleaseStep, access: ConnectedCluster, *, hooks: bool) -> Result | None:
+        outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, hooks)))
+        if not outcome.ok and hooks and outcome.reason not in {"cancelled", "killed"}:
+            self.run.emit(
+                Notice(
+                    level="warning",
+                    cluster=step.cluster,
+                    step=step.id,
+                    text=f"The removal hooks for {step.namespace}/{step.release} failed ({outcome.error}). bevel-tui "
+                    f"is removing the release without running its hooks.",
+                )
+            )
+            outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, False)))
+        if not outcome.ok:
+            if outcome.reason in {"cancelled", "killed"} and self.cancel.stopping.is_set():
+                return Result("cancelled", "stopped while Helm was running")
+            return Result(
+                "failed",
+                f"Helm: {outcome.error}",
+                "Run the same command again. It skips objects that have already been removed.",
+            )
+        self.run.emit(
+            ReleaseApplied(
+                step=step.id,
+                cluster=step.cluster,
+                namespace=str(step.namespace),
+                release=step.release,
+                action="uninstall",
+                chart=step.chart,
+                chart_version=step.chart_version,
+                chart_source="",
+                chart_digest="",
+                driver=self.driver.name,
+                revision=outcome.revision,
+            )
+        )
+        return None
+
+    def _uninstall_operation(self, step: ReleaseStep, access: ConnectedCluster, hooks: bool) -> Operation:
+        return Operation(
+            verb="uninstall",
+            release=step.release,
+            namespace=str(step.namespace),
+            kubeconfig=access.kubeconfig,
+            context=access.context,
+            hook_timeout=_HOOK_TIMEOUT,
+            keep_hooks=hooks,
+        )
+
+    async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster) -> bool:
+        """Delete the volumes of the release's StatefulSets and all objects that its pods created."""
+        has_changed = False
+        fresh = begin_observation(self.run.network, self.run.clusters)
+        for claim in await evaluate(lambda now: now.claims_of(step), fresh, self.run.clusters):
+            has_changed = await access.client.delete(claim) or has_changed
+            self._deleted_claims.add((step.cluster, claim))
+        for product in step.produces:
+            if (step.cluster, product.ref) not in self.kept:
+                has_changed = await access.client.delete(product.ref) or has_changed
+        return has_changed
+
+    async def _delete_object(self, step: Step, access: ConnectedCluster) -> Result:
+        ref = step_object(step)
+        if not self.permit.allows("delete", step.id):
+            return Result("unchanged")  # the remaining ledger data needs these keys
+        existing_object = await access.client.get(ref) if ref is not None else None
+        if ref is None or existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
+            return Result("unchanged")
+        await access.client.delete(ref, uid=existing_object["metadata"].get("uid"))
+        return Result("ok")
+
+    async def _delete_namespace(self, step: NamespaceStep, access: ConnectedCluster) -> Result:
+        """Delete the namespace and wait until it is gone, if the permit allows it and bevel-tui created it."""
+        if (step.cluster, str(step.namespace)) in self._staying:
+            return Result("unchanged", "stays: it contains releases installed by another program")
+        ref = ObjectRef("v1", "Namespace", str(step.namespace))
+        existing_namespace = await access.client.get(ref) if self.permit.allows("delete", step.id) else None
+        if existing_namespace is None:
+            return Result("unchanged")
+        if not is_ours(existing_namespace, self.run.plan.network_name):
+            return await self._delete_contract_objects(step, access)
+        await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
+        # the namespace outlives its claims, and the right to read them may end with it
+        self._deleted_claims -= {(step.cluster, c) for _, c in self._deleted_claims if c.namespace == step.namespace}
+        self._report_wait(step, ref)
+        if not await self.cancel.unless_stopped(until_gone(access.client, ref)):
+            return Result("cancelled", "stopped while the namespace was being deleted")
+        return Result("ok")
+
+    async def _delete_contract_objects(self, step: NamespaceStep, access: ConnectedCluster) -> Result:
+        """Delete the signing account and the records of contracts from a namespace that stays."""
+        labels = f"{FOR_CONTRACTS},{NETWORK}={self.run.plan.network_name}"
+        outcome: Literal["ok", "unchanged"] = "unchanged"
+        for kind in ("Secret", "ConfigMap"):
+            for obj in await access.client.list("v1", kind, step.namespace, labels=labels):
+                await access.client.delete(ref_of(obj))
+                outcome = "ok"
+        return Result(outcome)
+
+    def _report_wait(self, step: Step, *refs: ObjectRef) -> None:
+        waiting_for = tuple(f"{ref.kind} {ref.name} to be deleted" for ref in refs)
+        self.run.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
+
+    async def _definitions_gone(self, step: ReleaseStep, access: ConnectedCluster) -> Result | None:
+        """Wait until the release's CustomResourceDefinitions are deleted.
+
+        The API server first deletes all their objects. A deployment during that time would create objects that are then
+        deleted.
+        """
+        refs = await terminating_crds.definitions_being_deleted(access.client, step)
+        if not refs:
+            return None
+        self._report_wait(step, *refs)
+        if await self.cancel.unless_stopped(terminating_crds.wait_until_deleted(access.client, refs), DEFINITION_GONE):
+            return None
+        if self.cancel.stopping.is_set():
+            return Result("cancelled", "stopped while definitions were being deleted")
+        names = ", ".join(ref.name for ref in await terminating_crds.definitions_being_deleted(access.client, step))
+        return Result(
+            "failed",
+            f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
+            "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
+        )
+
+
+async def _delete_replaced_config_maps(step: ReleaseStep, access: ConnectedCluster) -> None:
+    """Delete the ConfigMaps of an uninstalled release that Helm has left, because they would block its next installation.
+
+    Hooks of nodes rewrite them with `kubectl replace`, which drops Helm's marks [besu-node/templates/node-hooks-pre-delete.yaml].
+    """
+    if step.origin != "ledger" or step.decided is not None:
+        return
+    for item in step.expects:
+        if item.ref.kind == "ConfigMap" and not item.hook and not may_identify_ledger(item.ref):
+            config_map = await access.client.get(item.ref)
+            if config_map is not None and release_of(config_map) is None:
+                await access.client.delete(item.ref, uid=config_map["metadata"].get("uid"))
+
+
+async def _run_helm(driver: HelmDriver, operation: Operation) -> Outcome:
+    """Run one Helm operation, and end it cleanly if this task is cancelled."""
+    stop = asyncio.Event()
+    task = asyncio.create_task(driver.run(operation, cancel=stop))
+    try:
+        return await asyncio.shield(task)
+    except asyncio.CancelledError:
+        stop.set()
+        await asyncio.wait({task}, timeout=GRACE * 0.8)
+        task.cancel()
+        raise

@@ -1,0 +1,92 @@
+"""Rollback of a run: removes the objects that the run created, and no others. It uses the order and steps of a removal.
+
+A release that found volumes or key Secrets of an earlier installation is removed without its removal hooks, and this
+data stays. Upgraded and repaired releases stay as they are, because their previous state cannot be restored safely
+(charts of ledgers do not support downgrades).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, found_releases
+from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide import loss_gate, removals
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.removal_order import removal_needs, removal_order
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice, RollbackStarted
+from bevel_tui.records.kubernetes.permit import Permit
+
+
+async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str, str] | None]) -> None:
+    """Remove the objects of the steps in `ctx.created`.
+
+    `before` has the inventory of each cluster before the run. A second stop request also ends the rollback; the next
+    run finds the remaining objects. Raises BevelError for clusters that do not respond.
+    """
+    run.progress.rolled_back = True
+    created_steps = [step for step in run.plan.steps if step.id in ctx.effects.created]
+    order = removal_order(created_steps)
+    needs = removal_needs(run.plan.steps)
+    removed_ids = {step.id for step in order}
+    renamed = tuple(replace(step, id=PREFIX + step.id) for step in order)
+    renamed_needs = {
+        PREFIX + step.id: tuple(PREFIX + need for need in needs.get(step.id, ()) if need in removed_ids)
+        for step in order
+    }
+    for step in renamed:
+        run.progress.steps[step.id] = step
+    run.emit(RollbackStarted(steps=tuple(to_planned_step(replace(s, needs=renamed_needs[s.id])) for s in renamed)))
+    if not renamed:
+        run.emit(Notice(text="This run created nothing, so there is nothing to remove."))
+    cancel = Cancellation()
+    forwarding = asyncio.create_task(_forward_abort(run.cancel, cancel))
+    try:
+        installed_releases = await found_releases(run, order)
+        inherited = {PREFIX + name for name in ctx.effects.inherited}
+        founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
+        changes = await evaluate(
+            lambda now: removals.list_for_rollback(replace(run.proposal, running=now), renamed, inherited, founded),
+            begin_observation(run.network, run.clusters),
+            run.clusters,
+        )
+        for text in loss_gate.describe_kept(loss_gate.judge(changes)):
+            run.emit(Notice(level="warning", text=text))
+        permit = loss_gate.issue_permit(changes)
+        removal = Removal(run, ctx.tools.driver, installed_releases, permit, cancel=cancel)
+        await removal.carry_out(renamed, renamed_needs)
+    finally:
+        forwarding.cancel()
+        await asyncio.gather(forwarding, return_exceptions=True)
+    if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
+        kept = recorded_state.select_inventory(run.proposal.running.records.values())
+        await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())
+
+
+async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None:
+    await run_cancel.aborting.wait()
+    cancel.request()
+    cancel.request()
+
+
+async def _restore_inventory(
+    ctx: RunContext, cluster: str, data: Mapping[str, str] | None, permit: Permit, kept: Mapping[str, str]
+) -> None:
+    """Restore the previous inventory, or delete it if there was none. A network that was stopped gets `kept` back."""
+    client, network = ctx.clusters[cluster].client, ctx.plan.network_name
+    with contextlib.suppress(ApiError, BevelError):
+        if data is not None:
+            await inventory.write(client, {**inventory.document(network, "", "", cluster), "data": dict(data)})
+            return
+        await delete_records(ctx.clusters[cluster], network, permit, kept)

@@ -1,0 +1,80 @@
+"""Leases of a network in all clusters that a run will change."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator, Iterable, Mapping
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.state.lease import RELEASE, Lease
+from bevel_tui.clusters.stop_pause_retry import GRACE
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.records.errors import Code
+from bevel_tui.records.events import Notice
+
+
+@contextlib.asynccontextmanager
+async def hold_leases(
+    run: Run, clusters: Mapping[str, ConnectedCluster], names: Iterable[str]
+) -> AsyncIterator[tuple[str, ...]]:
+    """Hold the Lease in every cluster that will change. Raises BevelError(LEASE_HELD).
+
+    Yields the clusters in which the Lease was taken over from an interrupted run. That run may have made changes since
+    the clusters were read, so the caller must read them again.
+    """
+
+    def lost(why: str) -> None:
+        run.progress.codes.add(Code.LEASE_HELD)
+        run.emit(Notice(level="warning", text=f"{why} This run stops."))
+        run.cancel.request()
+
+    def tell(text: str) -> None:
+        run.emit(Notice(level="warning", text=text))
+
+    cluster_names = sorted(set(names))
+    leases = [
+        Lease(clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=tell)
+        for name in cluster_names
+    ]
+    # All runs take the Leases in the same order, starting with the first one. Otherwise two simultaneous runs could
+    # block each other.
+    first = asyncio.Event()
+    taken_over: list[str] = []
+
+    async def turn() -> bool:
+        await first.wait()
+        return leases[0].held
+
+    async def take(lease: Lease, access: ConnectedCluster) -> None:
+        try:
+            former_holder = await run.cancel.unless_stopped(lease.acquire(None if lease is leases[0] else turn))
+        except ApiError as error:
+            raise cluster_error(access.client, error) from None
+        finally:
+            if lease is leases[0]:
+                first.set()
+        if run.cancel.stopping.is_set():
+            raise asyncio.CancelledError  # nothing has been changed yet
+        if former_holder:
+            taken_over.append(access.name)
+            run.emit(
+                Notice(
+                    level="warning",
+                    cluster=access.name,
+                    text=f"Took over the Lease from {former_holder}, whose run has ended.",
+                )
+            )
+
+    try:
+        await gather_all(take(lease, clusters[name]) for lease, name in zip(leases, cluster_names, strict=True))
+        run.leases.update(zip(cluster_names, leases, strict=True))
+        yield tuple(taken_over)
+    finally:
+        run.leases.clear()
+        # after the second stop request, do not wait for a cluster that does not respond
+        within = GRACE if run.cancel.aborting.is_set() else RELEASE
+        await asyncio.gather(*(lease.release(within) for lease in leases))

@@ -1,0 +1,116 @@
+"""Inventory and recorded state of a network in its clusters, as a deployment writes them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.network.history import Past
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removals import list_home_clusters, records_id
+from bevel_tui.plan.running import cluster_identities
+from bevel_tui.plan.running.fingerprints import Fingerprint
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.objects import ref_of
+
+
+@dataclass(frozen=True, slots=True)
+class FoundingRecord:
+    """What a run stores about the ledger: its permanent facts, and each organization's fingerprint."""
+
+    state: Past | None
+    fingerprints: Mapping[str, Fingerprint] = field(default_factory=dict)
+
+
+def make_founding_document(proposal: Proposal, record: FoundingRecord) -> dict[str, Any] | None:
+    """Return the ConfigMap of a founding record. None for a plan of the caller, which has no such record."""
+    if record.state is None:
+        return None
+    return recorded_state.document(record.state, proposal.running.network, record.fingerprints, _list_uids(proposal))
+
+
+def _list_uids(proposal: Proposal) -> dict[str, str]:
+    """Return the identity of each cluster. Those of other operators stay as they are recorded."""
+    used_names = {cluster.name for cluster in proposal.network.clusters}
+    recorded = recorded_state.recall_uids(proposal.running.records)
+    return {name: uid for name, uid in recorded.items() if name in used_names} | dict(proposal.running.identities)
+
+
+def find_outdated_records(
+    proposal: Proposal, record: FoundingRecord, pending_mark: str | None
+) -> dict[str, list[dict[str, Any]]]:
+    """Return the ConfigMaps that must be written, by cluster.
+
+    While steps of an earlier plan are being removed, the inventory also contains the previous Network, which an
+    interrupted run needs to continue the removal.
+    """
+    from bevel_tui.network.save import dump_record
+
+    founding = make_founding_document(proposal, record)
+    outdated: dict[str, list[dict[str, Any]]] = {}
+    for cluster in proposal.running.clusters:
+        new_inventory = _make_inventory(proposal, cluster, pending_mark)
+        if proposal.removed and proposal.former_state is not None:
+            new_inventory["data"][recorded_state.LEAVING_KEY] = dump_record(proposal.former_state.applied)
+        for document in filter(None, (new_inventory, founding)):
+            if not inventory.is_current(proposal.running.get(cluster, ref_of(document)), document["data"]):
+                outdated.setdefault(cluster, []).append(document)
+    return outdated
+
+
+def are_facts_outdated(proposal: Proposal, outdated: dict[str, list[dict[str, Any]]]) -> bool:
+    """Whether later decisions depend on the records that `find_outdated_records` returned.
+
+    An inventory that only has another version or other settings can wait for the next change.
+    """
+    has_founding = any(
+        inventory.NETWORK_KEY not in record["data"] for records in outdated.values() for record in records
+    )
+    return has_founding or not all(stored.inventory for stored in proposal.running.records.values())
+
+
+def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None = None) -> dict[str, Any]:
+    from bevel_tui.network.save import dump_record
+
+    document = inventory.document(
+        proposal.running.network, dump_record(proposal.network), proposal.plan.id, cluster, owed=pending_mark
+    )
+    if uids := _list_uids(proposal):
+        document["data"][cluster_identities.KEY] = json.dumps(uids, sort_keys=True)
+    return document
+
+
+async def write_records(access: ConnectedCluster, records: list[dict[str, Any]]) -> None:
+    """Write the records of `find_outdated_records` to one cluster. Raises BevelError."""
+    try:
+        for record in records:
+            if inventory.NETWORK_KEY in record["data"]:
+                await inventory.write(access.client, record)
+            else:
+                await recorded_state.write_config_map(access.client, record)
+    except ApiError as error:
+        raise cluster_error(access.client, error) from None
+
+
+async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
+    """Write the inventory without the removed objects. Delete it if the network has no more steps in the cluster.
+
+    Raises BevelError.
+    """
+    name = run.plan.network_name
+    try:
+        if access.name not in list_home_clusters(run.proposal):
+            await inventory.remove(access.client, name)
+            with run.proposal.permit.use(records_id(access.name), access.context, HOME):
+                await recorded_state.forget(access.client, name)
+            return
+        await inventory.write(access.client, _make_inventory(run.proposal, access.name))
+    except ApiError as error:
+        raise cluster_error(access.client, error) from None

@@ -1,0 +1,139 @@
+"""Summary of a run from the results of its steps: outcome, exit code, counts, critical path. No I/O."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Mapping
+from dataclasses import replace
+from types import MappingProxyType
+
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.records.errors import EXIT, Code, ExitCode
+from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
+from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
+
+#: the roles of nodes that applications call, the most suitable first
+_FOR_APPLICATIONS = ("peer", "member", "node", "validator", "steward", "notary", "orderer")
+
+
+def judge_run(
+    steps: Mapping[str, Step],
+    results: Mapping[str, Result],
+    *,
+    interrupted: bool = False,
+    expired: bool = False,
+    codes: Iterable[str] = (),
+) -> tuple[RunOutcome, ExitCode]:
+    """Return the outcome and the exit code of a run. A stop after the last step has no effect on them."""
+    bad = {step: result for step, result in results.items() if result.outcome not in {"ok", "unchanged"}}
+    bad = {step: result for step, result in bad.items() if not _is_excused(result)}
+    if not bad:
+        return "ok", ExitCode.OK
+    if interrupted:
+        return "interrupted", ExitCode.INTERRUPTED
+    failed = [step for step, result in bad.items() if result.outcome == "failed"]
+    real = [step for step in failed if not isinstance(steps[step], CheckStep)]
+    if real:
+        exit_codes = [EXIT[Code(code)] for code in codes if code in set(Code)]
+        return "failed", exit_codes[0] if exit_codes else ExitCode.FAILED
+    if expired or any(result.outcome == "timed-out" for result in bad.values()):
+        return "timed-out", ExitCode.TIMEOUT
+    if failed:
+        return "unreachable", ExitCode.UNREACHABLE
+    return "failed", ExitCode.FAILED
+
+
+def _is_excused(result: Result) -> bool:
+    return result.outcome == "skipped" and result.is_foreign
+
+
+def count_outcomes(results: Mapping[str, Result]) -> dict[str, int]:
+    """Return the number of steps by outcome."""
+    return dict(sorted(Counter(result.outcome for result in results.values()).items()))
+
+
+def critical_path(
+    needs: Mapping[str, tuple[str, ...]],
+    results: Mapping[str, Result],
+    parts: Mapping[str, Mapping[str, Hashable]] = MappingProxyType({}),
+) -> float:
+    """Return the seconds of the longest path through the graph, from the recorded durations of the steps.
+
+    `needs` are by step, in an order in which needs come first. If a step only waited for a part of another step
+    (`parts`), the time until that part counts.
+    """
+    longest: dict[str, float] = {}
+
+    def until(need: str, part: Hashable | None) -> float:
+        result = results.get(need)
+        if part is None or result is None or part not in result.parts or result.finished is None:
+            return longest.get(need, 0.0)
+        return longest.get(need, 0.0) - (result.finished - result.parts[part])
+
+    for step, step_needs in needs.items():
+        longest_need = max((until(need, parts.get(step, {}).get(need)) for need in step_needs), default=0.0)
+        longest[step] = longest_need + duration_of(results.get(step))
+    return max(longest.values(), default=0.0)
+
+
+def duration_of(result: Result | None) -> float:
+    """Return the seconds that a step took; 0 if it never ran."""
+    if result is None or result.started is None or result.finished is None:
+        return 0.0
+    return result.finished - result.started
+
+
+def find_worst_step(steps: Mapping[str, Step], results: Mapping[str, Result]) -> tuple[str, Result] | None:
+    """Return the step for the error message: the first that failed, else the first that timed out."""
+    for outcome in ("failed", "timed-out"):
+        for step in steps:
+            result = results.get(step)
+            if result is not None and result.outcome == outcome:
+                return step, result
+    return None
+
+
+def to_planned_step(step: Step, *, existed: bool = False) -> PlannedStep:
+    """Return a step in the format of RunStarted."""
+    release = step if isinstance(step, ReleaseStep) else None
+    return PlannedStep(
+        id=step.id,
+        kind=step.kind,
+        cluster=step.cluster,
+        namespace=step.namespace,
+        organization=step.organization,
+        release=release.release if release else None,
+        chart=release.chart if release else None,
+        needs=step.needs,
+        estimate=step.estimate,
+        is_node=bool(release and release.endpoints),
+        existed=existed,
+    )
+
+
+def list_endpoints(
+    steps: Iterable[Step], hosts: Mapping[str, str], roles: Mapping[str, str]
+) -> tuple[EndpointSummary, ...]:
+    """Return every endpoint that the releases of a plan open, in the order of the plan.
+
+    `hosts` has actual addresses by id, and `roles` the roles of nodes by step.
+    """
+    releases = [step for step in steps if isinstance(step, ReleaseStep) and step.endpoints]
+    main_ids: dict[str | None, str] = {}
+    for role in _FOR_APPLICATIONS:
+        for step in releases:
+            if roles.get(step.id) == role:
+                main_ids.setdefault(step.organization, step.endpoints[0].id)
+    return tuple(
+        EndpointSummary(
+            id=endpoint.id,
+            cluster=endpoint.cluster,
+            organization=endpoint.organization,
+            url=replace(endpoint, host=hosts.get(endpoint.id, endpoint.host)).url,
+            exposed=endpoint.exposed,
+            needs_token=endpoint.token is not None,
+            is_main=endpoint.id in main_ids.values(),
+        )
+        for step in releases
+        for endpoint in step.endpoints
+    )

@@ -1,0 +1,326 @@
+"""Frame of every run: opens and closes connections, sends events, handles stops, and always sends a last event."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets as random
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
+from datetime import UTC, datetime
+from typing import Any, TypeVar, cast
+
+from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all, connect_some
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.state.lease import Lease
+from bevel_tui.clusters.stop_pause_retry import Budget, Cancellation, RunControl
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.operations.deploy.run.event_log import Emitter
+from bevel_tui.operations.deploy.run.outcome_exit_code import (
+    count_outcomes,
+    critical_path,
+    duration_of,
+    find_worst_step,
+    judge_run,
+    list_endpoints,
+    to_planned_step,
+)
+from bevel_tui.operations.deploy.run.step_results import Progress
+from bevel_tui.operations.deploy.run.task_scheduler import Result, Task
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.running.running import Running
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.events import (
+    AnyEvent,
+    BudgetExtended,
+    Interrupted,
+    Notice,
+    RunFinished,
+    RunHeld,
+    RunOutcome,
+    RunPaused,
+    RunStarted,
+    StepFinished,
+    StepRequeued,
+    StepStarted,
+)
+from bevel_tui.records.steps import CheckStep, Step
+
+
+class RunAttendance:
+    """The executor's `Attendance` for a run. The run's timeout does not count while the run is paused or held."""
+
+    def __init__(self, run: Run, budget: Budget) -> None:
+        self._run = run
+        self._budget = budget
+        self._paused = self._held = False
+
+    def paused(self, paused: bool) -> None:
+        """Report a pause, during which no step starts, or its end."""
+        self._paused = paused
+        self._run.emit(RunPaused(paused=paused))
+        self._update_countdown()
+
+    def held(self, failed: tuple[str, ...]) -> None:
+        """Report the failed steps for which the run is held. Empty: the run continues."""
+        self._held = bool(failed)
+        self._run.emit(RunHeld(steps=failed))
+        self._update_countdown()
+
+    def requeued(self, task: Task) -> None:
+        """Remove the result of a step that starts again."""
+        self._run.progress.forget_result(task.id)
+        self._run.emit(StepRequeued(step=task.id, cluster=self._run.progress.steps[task.id].cluster))
+
+    def extended(self, task: Task | None, seconds: float, budget: float | None) -> None:
+        """Report a longer timeout of a running step or of the whole run."""
+        if task is None and not self._budget.add(seconds):
+            return
+        self._run.emit(BudgetExtended(step=task.id if task is not None else None, seconds=seconds, budget=budget))
+
+    def _update_countdown(self) -> None:
+        if self._paused or self._held:
+            self._budget.stand()
+        else:
+            self._budget.go()
+
+
+T = TypeVar("T")
+
+
+_UNVERIFIED = (
+    "The kubeconfig sets insecure-skip-tls-verify, so the API server's identity is not verified. Use "
+    "certificate-authority-data instead."
+)
+
+
+class Run:
+    """Shared parts of `deploy`, `check` and `destroy`: connections, events, results, and the end of the run."""
+
+    def __init__(
+        self,
+        command: Command,
+        network: Network,
+        options: RunOptions,
+        cancel: Cancellation,
+        backends: BackendFactories,
+        control: RunControl | None = None,
+    ) -> None:
+        stamp = datetime.now(UTC).strftime("%Y%m%dT%H%M%SZ")
+        self.id = f"{stamp}-{random.token_hex(3)}"
+        self.command = command
+        #: the network as the user has stated it; `network` has what the clusters add to it
+        self.preset = network
+        plan = command.plan or command.planner(network, None)
+        #: what the run executes. Until `adopt`, it only has the plan of the preset
+        self.proposal = Proposal(command=command, running=Running(network.name), network=network, plan=plan)
+        self.network = network
+        self.plan = plan
+        self.options = options
+        self.cancel = cancel
+        self.backends = backends
+        self.emit = Emitter(self.id, journal=options.journal)
+        self.progress = Progress(plan.steps)
+        self.clusters: dict[str, ConnectedCluster] = {}
+        #: Leases that this run holds, by cluster
+        self.leases: dict[str, Lease] = {}
+        #: channel for the user's commands; None: the run is not attended
+        self.control = control
+        self.attended: RunAttendance | None = None
+        self._started = False
+
+    @property
+    def history(self) -> Proposal:
+        """The former name of `proposal`."""
+        return self.proposal
+
+    def adopt(self, proposal: Proposal) -> None:
+        """Take the proposal that the run executes, before any step has run, and send its notices."""
+        self.proposal, self.network, self.plan = proposal, proposal.network, proposal.plan
+        self.progress.replace_steps(proposal.plan.steps)
+        for notice in proposal.notices:
+            self.emit(notice)
+
+    def chosen(self) -> tuple[Step, ...]:
+        """Return the steps of the plan that a deployment carries out."""
+        return tuple(step for step in self.plan.steps if self.options.check or not isinstance(step, CheckStep))
+
+    async def events(self, body: Callable[[Run], Awaitable[bool]]) -> AsyncGenerator[AnyEvent]:
+        """Run `body` and yield its events. Ends after RunFinished."""
+        task = asyncio.create_task(self._run_body(body), name=f"run {self.id}")
+        try:
+            while (event := await self.emit.queue.get()) is not None:
+                yield event
+            await task
+        finally:
+            if not task.done():  # the caller has stopped reading events
+                self.cancel.request()
+                self.cancel.request()
+                task.cancel()
+                await asyncio.gather(task, return_exceptions=True)
+
+    def started(self, chosen: Iterable[Step], helm: str | None = None) -> None:
+        """Send RunStarted once. `helm` is the name of the Helm driver."""
+        if self._started:
+            return
+        self._started = True
+        existing_ids = self.proposal.existing_ids
+        self.emit(
+            RunStarted(
+                command=cast("Any", self.command.name),
+                network=self.plan.network_name,
+                plan=self.plan.id,
+                platform=self.network.platform.type,
+                clusters=tuple(cluster.name for cluster in self.network.clusters),
+                simulated=tuple(name for name, access in self.clusters.items() if access.simulation is not None),
+                helm=helm,
+                steps=tuple(to_planned_step(step, existed=step.id in existing_ids) for step in chosen),
+                critical_path=self.plan.critical_path() if self.command.name == "deploy" else (),
+            )
+        )
+        for access in self.clusters.values():
+            if access.unverified:
+                self.emit(Notice(level="warning", cluster=access.name, text=_UNVERIFIED))
+
+    async def open(self, names: Iterable[str]) -> None:
+        """Connect to these clusters, except those that the user has given up. Raises BevelError."""
+        names = set(names).difference(self.options.forget_clusters)
+        self.clusters = await connect_all(self.network, names, self.options.kubeconfig, self.backends.connect)
+
+    async def open_usable(self, names: Iterable[str]) -> dict[str, BevelError]:
+        """Connect as `open` does, and return the errors of unusable clusters. Raises BevelError if all are unusable."""
+        names = set(names).difference(self.options.forget_clusters)
+        self.clusters, errors = await connect_some(self.network, names, self.options.kubeconfig, self.backends.connect)
+        return errors
+
+    async def _run_body(self, body: Callable[[Run], Awaitable[bool]]) -> None:
+        loop = asyncio.get_running_loop()
+        began = loop.time()
+        budget = Budget(self.options.timeout or None, self.cancel.expire)
+        self.attended = RunAttendance(self, budget) if self.control is not None else None
+        watch = asyncio.create_task(self._report_stops())
+        complete = False
+        error: BevelError | None = None
+        crash: Exception | None = None
+        try:
+            complete = await body(self)
+        except BevelError as refused:
+            error = refused
+        except ApiError as silent:  # between two steps, or before the first one
+            error = cluster_error(None, silent)
+        except asyncio.CancelledError:
+            if not self.cancel.stopping.is_set():
+                raise
+        except Exception as bug:  # the last event must report any error
+            crash = bug
+        finally:
+            budget.stand()
+            watch.cancel()
+            await asyncio.gather(watch, return_exceptions=True)
+            self.started(self.progress.steps.values())
+            self._report_end(loop.time() - began, complete, error, crash)
+            await close_connections(self.clusters.values())
+            self.emit.close()
+
+    def _report_end(self, seconds: float, complete: bool, error: BevelError | None, crash: Exception | None) -> None:
+        outcome: RunOutcome
+        code: ExitCode
+        message: str | None = None
+        remedy: str | None = None
+        error_code: str | None = None
+        interrupted = self.cancel.stage > 0 and not self.cancel.expired
+        if error is not None:
+            outcome = "unusable" if error.exit_code == ExitCode.CLUSTER else "failed"
+            code, remedy, error_code = error.exit_code, error.remedy, str(error.code)
+            message = "\n".join((error.message, *error.details))
+        elif crash is not None:
+            outcome, code = "failed", ExitCode.FAILED
+            message = f"Internal error: {type(crash).__name__}: {crash}"
+            remedy = "This is a bug in bevel-tui; please report it and attach the journal for this run."
+        elif not complete and self.cancel.stopping.is_set():
+            outcome = "interrupted" if interrupted else "timed-out"
+            code = ExitCode.INTERRUPTED if interrupted else ExitCode.TIMEOUT
+            error_code = str(Code.INTERRUPTED if interrupted else Code.TIMEOUT)
+            message = "Stopped before anything was changed."
+        else:
+            outcome, code = judge_run(
+                self.progress.steps,
+                self.progress.results,
+                interrupted=interrupted,
+                expired=self.cancel.expired,
+                codes=self.progress.codes,
+            )
+            worst_step = find_worst_step(self.progress.steps, self.progress.results)
+            if (
+                self.progress.rolled_back and outcome == "ok"
+            ):  # the stop came after the last step, and the rollback has removed everything
+                outcome, code = "interrupted", ExitCode.INTERRUPTED
+            if outcome != "ok" and worst_step is not None:
+                message, remedy = f"{worst_step[0]}: {worst_step[1].reason}", worst_step[1].remedy
+            elif outcome == "interrupted":
+                message = "Interrupted."
+        self.emit(
+            RunFinished(
+                outcome=outcome,
+                exit_code=int(code),
+                duration=seconds,
+                critical_path=critical_path(self.progress.needs, self.progress.results, self.progress.partial_needs),
+                steps=count_outcomes(self.progress.results),
+                endpoints=list_endpoints(self.plan.steps, self.progress.hosts, find_roles(self.network))
+                if self.command.name != "destroy"
+                else (),
+                error=message,
+                remedy=remedy,
+                code=error_code,
+                was_deployed=self.proposal.was_deployed,
+            )
+        )
+
+    async def _report_stops(self) -> None:
+        cancel = self.cancel
+        await cancel.stopping.wait()
+        if cancel.expired:
+            self.emit(Notice(level="warning", text="The run has reached its time limit."))
+            return
+        self.emit(Interrupted(stage=1))
+        await cancel.aborting.wait()
+        if not cancel.expired:
+            self.emit(Interrupted(stage=2))
+
+    def observe(self) -> Callable[[Task, Result | None], None]:
+        """Return a function that reports the start and the end of steps."""
+
+        def report(task: Task, result: Result | None) -> None:
+            step = self.progress.steps[task.id]
+            if result is None:
+                self.progress.attempts[step.id] += 1
+                self.emit(
+                    StepStarted(
+                        step=step.id,
+                        kind=step.kind,
+                        cluster=step.cluster,
+                        namespace=step.namespace,
+                        release=getattr(step, "release", None),
+                        attempt=self.progress.attempts[step.id],
+                        budget=task.budget,
+                    )
+                )
+                return
+            self.progress.record_result(step.id, result)
+            self.emit(
+                StepFinished(
+                    step=step.id,
+                    kind=step.kind,
+                    cluster=step.cluster,
+                    outcome=result.outcome,
+                    duration=duration_of(result),
+                    reason=result.reason,
+                    remedy=result.remedy,
+                    code=result.code,
+                    kept_by=result.kept_by,
+                )
+            )
+
+        return report

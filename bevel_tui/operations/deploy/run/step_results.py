@@ -1,0 +1,97 @@
+"""Steps of a run, and what they have done so far. `Run.observe` records it; steps can wait for the results of others."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterable, Mapping
+
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
+from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretStep, Step
+
+
+class Progress:
+    """State of the steps of one run, by step id.
+
+    - `needs`: the steps that each step waits for in this run, in an order in which needs come first
+    - `partial_needs`: needs for which a part of the other step is sufficient
+    - `results`: the results of the steps that have ended
+    - `attempts`: the number of starts
+    - `hosts`: the actual host of each endpoint, by endpoint id
+    - `codes`: codes of errors that determine the exit code (a chart that cannot be rendered, a lost Lease)
+    - `rolled_back`: whether the objects that this run created were removed again
+    """
+
+    def __init__(self, steps: Iterable[Step] = ()) -> None:
+        self.steps: dict[str, Step] = {}
+        self.needs: dict[str, tuple[str, ...]] = {}
+        self.partial_needs: Mapping[str, Mapping[str, Hashable]] = {}
+        self.results: dict[str, Result] = {}
+        self.attempts: Counter[str] = Counter()
+        self.hosts: dict[str, str] = {}
+        self.codes: set[str] = set()
+        self.rolled_back = False
+        self._changed = asyncio.Event()
+        self._pending: dict[str, tuple[frozenset[str], frozenset[ObjectRef]]] = {}
+        self.replace_steps(steps)
+
+    def replace_steps(self, steps: Iterable[Step]) -> None:
+        """Use the steps of another plan, before any step has run."""
+        self.steps = {step.id: step for step in steps}
+        self.needs = {step.id: step.needs for step in self.steps.values()}
+
+    def record_result(self, step: str, result: Result) -> None:
+        """Record the result of a step that has ended."""
+        self.results[step] = result
+        self._wake_waiting()
+
+    def forget_result(self, step: str) -> None:
+        """Remove the result of a step that starts again."""
+        self.results.pop(step, None)
+        self._wake_waiting()
+
+    def _wake_waiting(self) -> None:
+        self._changed.set()
+        self._changed = asyncio.Event()
+
+    def find_unfinished(self, steps: Collection[str]) -> list[str]:
+        """Return the steps that have not ended successfully, or not yet."""
+        return [step for step in steps if step not in self.results or self.results[step].outcome not in DONE]
+
+    async def wait_for_success(self, steps: Collection[str]) -> None:
+        """Wait until all steps have ended successfully. This may never happen."""
+        while self.find_unfinished(steps):
+            await self._changed.wait()
+
+    async def wait_for_failure(self, steps: Collection[str]) -> str:
+        """Wait for the first step without success and return its id.
+
+        For a skipped step, the id of the step that caused this is returned.
+        """
+        while True:
+            for step in steps:
+                result = self.results.get(step)
+                if result is not None and result.outcome not in DONE:
+                    return result.blocked_by or step
+            await self._changed.wait()
+
+    def find_pending_objects(self, plan_steps: Iterable[Step], cluster: str) -> frozenset[ObjectRef]:
+        """Return the objects that unfinished steps of the plan will still create in a cluster."""
+        cached_ids, cached_refs = self._pending.get(cluster, (None, frozenset()))
+        if cached_ids == self.results.keys():
+            return cached_refs
+        refs: set[ObjectRef] = set()
+        for step in plan_steps:
+            if step.id in self.results:
+                continue
+            if isinstance(step, HandoffStep) and step.target_object is not None and step.target_cluster == cluster:
+                refs.add(step.target_object)
+            if step.cluster != cluster:
+                continue
+            if isinstance(step, ReleaseStep):
+                refs.update(product.ref for product in step.produces)
+                refs.update(item.ref for item in step.expects)
+            elif isinstance(step, SecretStep | KeysStep):
+                refs.add(ObjectRef("v1", "Secret", step.name, step.namespace))
+        self._pending[cluster] = (frozenset(self.results), frozenset(refs))
+        return self._pending[cluster][1]

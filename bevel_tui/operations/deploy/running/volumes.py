@@ -1,0 +1,56 @@
+"""The marks on the volumes of a run's nodes (`volume_marks`), as a run stores them before and after its changes."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.observe import begin_observation, evaluate
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.running import volume_marks
+from bevel_tui.plan.running.node_volumes import NodeVolume, list_pod_images, list_volumes, plan_images, presume_mark
+from bevel_tui.plan.running.volume_marks import VolumeMark
+from bevel_tui.records.objects import get_annotations
+from bevel_tui.records.steps import Step
+
+
+async def mark_before_changes(run: Run, steps: Iterable[Step]) -> None:
+    """Store that the images of `steps` may open their volumes from now on. Raises BevelError."""
+    volumes = await _read_volumes(run, steps)
+    former_steps = {step.id: step for step in run.proposal.former_steps}
+
+    async def store(volume: NodeVolume) -> None:
+        planned = plan_images(volume.step).get(volume.workload, frozenset())
+        mark = volume.mark or presume_mark(volume, former_steps.get(volume.step.id))
+        await _store_mark(run, volume, mark.expect(planned | list_pod_images(volume)))
+
+    await gather_all(map(store, volumes))
+
+
+async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bool = False) -> None:
+    """Store which images have opened the volumes. Unless the nodes are stopping, a waiting pod may still start. Raises BevelError."""
+    unique_steps = {step.id: step for step in steps}.values()
+    await gather_all(
+        _store_mark(run, volume, volume.mark if is_stopping else volume.mark.expect(list_pod_images(volume)))
+        for volume in await _read_volumes(run, unique_steps)
+        if volume.mark is not None
+    )
+
+
+async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
+    text = volume_marks.format_mark(mark)
+    if get_annotations(volume.claim).get(volume_marks.ANNOTATION) == text:
+        return
+    # without the permission or the claim, the next run treats the volume as unknown
+    with contextlib.suppress(ApiError):
+        patch = {"metadata": {"annotations": {volume_marks.ANNOTATION: text}}}
+        await run.clusters[volume.step.cluster].client.patch(ref_of(volume.claim), patch)
+
+
+async def _read_volumes(run: Run, steps: Iterable[Step]) -> list[NodeVolume]:
+    asked = tuple(steps)
+    return await evaluate(
+        lambda now: list_volumes(now, asked), begin_observation(run.network, run.clusters), run.clusters
+    )

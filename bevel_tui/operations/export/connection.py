@@ -1,0 +1,66 @@
+"""Files with which an application connects to a network. They contain only public material, except for tokens.
+
+`find_places` lists the public texts that the files need from the clusters, and `render_files` builds the files. All functions are
+pure.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from bevel_tui.clusters.public_material import Place
+from bevel_tui.network.model import Network
+from bevel_tui.operations.export.yaml_text import dump_document
+from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.registry import platform
+
+
+def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:
+    """The places of the public texts, such as CA certificates of TLS endpoints."""
+    module = platform(network.platform.type).connection()
+    tokens = {(endpoint.cluster, *endpoint.token) for endpoint in plan.endpoints if endpoint.token is not None}
+    return tuple(Place(*place, place in tokens) for place in module.wanted(network, plan.endpoints)) if module else ()
+
+
+def render_files(network: Network, plan: Plan, texts: Mapping[Place, str]) -> dict[str, str]:
+    """File contents by file name."""
+    record = platform(network.platform.type)
+    module = record.connection()
+    contents: dict[str, str] = {}
+    if module is not None:
+        texts_by_key = {(place.cluster, place.ref, place.key): text for place, text in texts.items()}
+        for name, content in module.documents(network, plan.endpoints, texts_by_key).items():
+            if isinstance(content, str):
+                contents[name] = content
+                continue
+            contents[f"{name}.json"] = _to_json(content)
+            if record.profiles_as_yaml:
+                contents[f"{name}.yaml"] = dump_document(content)
+    if module is None or not any(name.endswith(".json") for name in contents):
+        contents["endpoints.json"] = _to_json(_list_endpoints(network, plan))
+    return contents
+
+
+def _to_json(value: Any) -> str:
+    return json.dumps(value, indent=2, ensure_ascii=False) + "\n"
+
+
+def _list_endpoints(network: Network, plan: Plan) -> dict[str, Any]:
+    return {
+        "network": network.name,
+        "platform": network.platform.type,
+        "endpoints": [
+            {
+                "organization": e.organization,
+                "cluster": e.cluster,
+                "release": e.release,
+                "host": e.host,
+                "port": e.port,
+                "protocol": e.protocol,
+                "exposed": e.exposed,
+            }
+            for e in plan.endpoints
+        ],
+    }

@@ -1,0 +1,145 @@
+"""Builds an export (files, scripts, private chart copies) and writes it. No other module here writes files."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from bevel_tui.network.model import Network
+from bevel_tui.operations.export import argocd, flux, helmfile, prerequisites, readme
+from bevel_tui.operations.export.handoffs import render_script, slug
+from bevel_tui.operations.export.manual_steps import by_hand, find_holds
+from bevel_tui.operations.export.releases import Work, export_values, release_folder
+from bevel_tui.plan.graph import Plan
+from bevel_tui.records.chart_files import Tree, templates
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.steps import SecretValue
+
+ENGINES = ("flux", "argocd", "helmfile")
+#: placeholder for an unknown Git repository
+REPOSITORY = "https://git.example.com/you/network.git"
+
+
+@dataclass(frozen=True, slots=True)
+class ExportTarget:
+    """The deployment tool, its Git repository (`repository`, `branch`), and the ClusterSecretStore, if there is one."""
+
+    engine: str
+    repository: str = REPOSITORY
+    branch: str = "main"
+    store: str | None = None
+
+
+def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str, str]:
+    """All files except charts, by path."""
+    work = Work(network, plan)
+    match target.engine:
+        case "flux":
+            contents = flux.render_files(work, repository=target.repository, branch=target.branch, store=target.store)
+        case "argocd":
+            contents = argocd.render_files(work, repository=target.repository, branch=target.branch, store=target.store)
+        case _:
+            contents = helmfile.render_files(work)
+    charts = {step.id: f"charts/{release_folder(step)}" for step in work.releases}
+    for handoff in work.handoffs:
+        contents[f"handoffs/{slug(handoff)}.sh"] = render_script(work, handoff, charts.get(handoff.target_step or ""))
+    contents["README.md"] = readme.render_readme(
+        work, target.engine, repository=target.repository, branch=target.branch, store=target.store
+    )
+    return contents
+
+
+def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> list[str]:
+    """The manual steps before or during the deployment, one sentence each."""
+    work = Work(network, plan)
+    sentences = []
+    open_values = sum(
+        1 for step in work.releases for gap in export_values(step)[1] if not isinstance(gap.value, SecretValue)
+    )
+    if open_values:
+        sentences.append(f"{open_values} values need your input (marked FILL-IN, listed in README.md)")
+    if target.engine != "helmfile" and target.repository == REPOSITORY:
+        sentences.append("--repository is missing: replace the placeholder with your Git repository")
+    manual = by_hand(work, target.engine, target.store)
+    if manual:
+        sentences.append(f"{len(manual)} handoffs are manual: run the scripts in handoffs/")
+    keys = prerequisites.list_keys(work)
+    if keys:
+        sentences.append(f"{len(keys)} Secrets with node keys are missing: README.md explains how to create them")
+    held_releases = find_holds(work, target.engine, target.store)
+    if held_releases:
+        sentences.append(
+            f"{len(held_releases)} releases are on hold until you resume them: README.md explains when to do so"
+        )
+    return sentences
+
+
+def write_export(
+    folder: Path, files: Mapping[str, str], charts: Mapping[str, Mapping[str, bytes]], *, force: bool = False
+) -> int:
+    """Write an export and return the number of files. `charts`: chart files by path, for each folder
+    (``charts/...``).
+
+    Raises BevelError(USAGE) if the folder is not empty, unless `force` is set, and if it cannot be written.
+    """
+    try:
+        if folder.exists() and any(folder.iterdir()) and not force:
+            raise BevelError(Code.USAGE, f"{folder} is not empty", remedy="Choose another folder, or add --force.")
+        count = 0
+        for path, text in files.items():
+            _write_file(
+                folder / path, text.encode(), executable=path.endswith(".sh"), secret=path.endswith((".token", ".key"))
+            )
+            count += 1
+        for chart, tree in charts.items():
+            for path, content in omit_aggregated_rules(run_at_upgrades(tree)).items():
+                _write_file(folder / chart / path, content)
+                count += 1
+    except OSError as exc:
+        raise BevelError(
+            Code.USAGE, f"{folder} cannot be written: {exc.strerror}", remedy="Name another folder."
+        ) from None
+    return count
+
+
+def _write_file(path: Path, content: bytes, *, executable: bool = False, secret: bool = False) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if secret:
+        path.unlink(missing_ok=True)  # an existing file would keep its mode, and a link would lead elsewhere
+        with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+            file.write(content)
+        return
+    path.write_bytes(content)
+    if executable:
+        path.chmod(0o755)
+
+
+_INSTALL_HOOK = re.compile(r"""(helm\.sh/hook["']?\s*:\s*["']?)(pre|post)-install(?![\w,-])""")
+
+
+def run_at_upgrades(chart: Mapping[str, bytes]) -> Tree:
+    """Return the chart with install hooks that also run in upgrades.
+
+    Flux retries a failed installation with an upgrade, and so does ``helmfile sync``. Helm runs no install hooks in an
+    upgrade, so a hook that failed once would never create its keys or join its channel [helm-controller:
+    docs/spec/v2/helmreleases.md, "Install strategy"]. Bevel's hooks create only what is missing, so they may run again.
+    """
+    changed_templates = {
+        path: _INSTALL_HOOK.sub(r"\1\2-install,\2-upgrade", text).encode() for path, text in templates(chart).items()
+    }
+    return {**chart, **changed_templates}
+
+
+_EMPTY_RULES = re.compile(r"^(aggregationRule:\n(?: .*\n)+)rules: \[\]\n", re.MULTILINE)
+
+
+def omit_aggregated_rules(chart: Mapping[str, bytes]) -> Tree:
+    """Return the chart without the empty `rules` of aggregated ClusterRoles.
+
+    Kubernetes fills that field and then owns it, so every later server-side apply of Helm 4 would end in a conflict
+    [emissary-ingress: templates/rbac.yaml].
+    """
+    return {**chart, **{path: _EMPTY_RULES.sub(r"\1", text).encode() for path, text in templates(chart).items()}}

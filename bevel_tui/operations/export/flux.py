@@ -1,0 +1,130 @@
+"""A plan for Flux: for each cluster the namespaces, a GitRepository, and a HelmRelease for each release, with
+dependsOn.
+
+Each cluster's Flux reads its own folder. dependsOn works only within a cluster. A release that needs something from
+another cluster or a manual step is suspended (`holds`) until the user resumes it (README).
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from typing import Any
+
+from bevel_tui.operations.export import prerequisites
+from bevel_tui.operations.export.handoffs import build_external_secrets
+from bevel_tui.operations.export.manual_steps import find_holds
+from bevel_tui.operations.export.releases import Gap, Work, export_values, release_folder
+from bevel_tui.operations.export.yaml_text import dump_documents
+from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.steps import ReleaseStep
+
+#: the namespace of Flux's objects
+NAMESPACE = "flux-system"
+#: equal to bevel-tui's timeout for a release
+TIMEOUT = "15m"
+#: Flux's reaction to a failure; needs Flux 2.7 (helm-controller 1.4) or newer
+_AGAIN = {"name": "RetryOnFailure", "retryInterval": "1m"}
+
+
+def render_files(work: Work, *, repository: str, branch: str, store: str | None) -> dict[str, str]:
+    """File contents by path. `repository`: URL of the Git repository for them; `store`: a ClusterSecretStore."""
+    contents: dict[str, str] = {}
+    held_releases = find_holds(work, "flux", store)
+    for cluster in work.clusters():
+        folder = f"clusters/{cluster}"
+        contents[f"{folder}/00-namespaces.yaml"] = dump_documents(prerequisites.build_namespaces(work, cluster))
+        contents[f"{folder}/01-source.yaml"] = dump_documents([_build_source(work, repository, branch)])
+        if store is not None:
+            external_secrets = [
+                *prerequisites.build_external_secrets(work, cluster, store),
+                *build_handoff_secrets(work, cluster, store),
+            ]
+            if external_secrets:
+                contents[f"{folder}/02-external-secrets.yaml"] = dump_documents(external_secrets)
+        for step in work.releases:
+            if step.cluster == cluster:
+                contents[f"{folder}/releases/{step.namespace}-{step.release}.yaml"] = dump_documents(
+                    [build_release(work, step, held=step.id in held_releases)]
+                )
+    return contents
+
+
+def _build_source(work: Work, repository: str, branch: str) -> MutableObject:
+    return {
+        "apiVersion": "source.toolkit.fluxcd.io/v1",
+        "kind": "GitRepository",
+        "metadata": {"name": work.network.name, "namespace": NAMESPACE},
+        "spec": {"interval": "1m", "url": repository, "ref": {"branch": branch}},
+    }
+
+
+def build_release(work: Work, step: ReleaseStep, *, held: bool) -> MutableObject:
+    """The HelmRelease of a release. `held`: suspended until the user resumes it."""
+    plain, _ = export_values(step)
+    spec: dict[str, Any] = {
+        "interval": "10m",
+        "timeout": TIMEOUT,
+        "releaseName": step.release,
+        "chart": {
+            "spec": {
+                "chart": f"./charts/{release_folder(step)}",
+                "reconcileStrategy": "Revision",
+                "sourceRef": {"kind": "GitRepository", "name": work.network.name, "namespace": NAMESPACE},
+            }
+        },
+        # failed releases are not uninstalled, because hooks of Bevel's charts would delete their keys
+        "install": {"strategy": dict(_AGAIN), **_limit_waiting(step)},
+        "upgrade": {"strategy": dict(_AGAIN), **_limit_waiting(step)},
+        "values": plain,
+    }
+    needs = [
+        {"name": earlier_release.release, "namespace": earlier_release.namespace}
+        for earlier_release in work.before(step)
+        if earlier_release.cluster == step.cluster
+    ]
+    if needs:
+        spec["dependsOn"] = needs
+    if held:
+        spec["suspend"] = True
+    secret = prerequisites.VALUES_SECRET.format(step.release)
+    gaps = prerequisites.secret_gaps(step)
+    if gaps:
+        spec["valuesFrom"] = [{"kind": "Secret", "name": secret, "valuesKey": prerequisites.VALUES_KEY}]
+        for gap in gaps:
+            _leave_out_list(plain, gap)
+    return {
+        "apiVersion": "helm.toolkit.fluxcd.io/v2",
+        "kind": "HelmRelease",
+        "metadata": {"name": step.release, "namespace": step.namespace},
+        "spec": spec,
+    }
+
+
+def _leave_out_list(plain: dict[str, Any], gap: Gap) -> None:
+    """Remove the list around a secret from the plain values. They have priority over the values in the Secret, which
+    contains the whole list."""
+    place: Any = plain
+    for part, following in pairwise(gap.path):
+        if isinstance(following, int):
+            place.pop(part, None)
+            return
+        place = place.get(part) or {}
+
+
+def _limit_waiting(step: ReleaseStep) -> dict[str, Any]:
+    """Settings that keep Flux from waiting for objects that become ready only after a later release."""
+    return {"disableWait": True} if step.later else {}
+
+
+def build_handoff_secrets(work: Work, cluster: str, store: str) -> list[MutableObject]:
+    """The objects with which External Secrets copies handoffs from and to a cluster."""
+    manifests = []
+    for handoff in work.handoffs:
+        pair = build_external_secrets(handoff, store)
+        if pair is None:
+            continue
+        if handoff.cluster == cluster:
+            manifests.append(pair[0])
+        if handoff.target_cluster == cluster:
+            manifests.append(pair[1])
+    return manifests

@@ -1,0 +1,113 @@
+"""A plan for helmfile: one file for all clusters, with needs between clusters. Handoffs are hooks that run
+automatically.
+
+Secret values are templates: helmfile reads them from the environment or from files when it runs.
+"""
+
+from __future__ import annotations
+
+import json
+from itertools import pairwise
+from typing import Any
+
+from bevel_tui.operations.export import prerequisites
+from bevel_tui.operations.export.handoffs import slug
+from bevel_tui.operations.export.releases import Work, export_values, release_folder
+from bevel_tui.operations.export.yaml_text import dump_document
+from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretValue
+
+#: in seconds; equal to bevel-tui's timeout
+TIMEOUT = 900
+
+
+def render_files(work: Work) -> dict[str, str]:
+    """File contents by path: helmfile.yaml, and a values file for each release."""
+    body = {
+        # charts/ contains the dependencies; helmfile would search for them at the relative paths in Bevel's charts
+        "helmDefaults": {
+            "createNamespace": True,
+            "skipDeps": True,
+            "timeout": TIMEOUT,
+            "wait": True,
+            "waitForJobs": True,
+        },
+        "releases": [_build_release(work, step) for step in work.releases],
+    }
+    contents = {"helmfile.yaml": _HEAD + dump_document(body)}
+    for step in work.releases:
+        contents[values_path(step)] = _render_values(step)
+    return contents
+
+
+_HEAD = """\
+# Written by bevel-tui. Run `helmfile sync` here; README.md lists the prerequisites.
+"""
+
+
+def values_path(step: ReleaseStep) -> str:
+    """The path of a release's values. It is a template only if the values contain secrets."""
+    return f"values/{release_folder(step)}.yaml" + (".gotmpl" if prerequisites.secret_gaps(step) else "")
+
+
+def _build_release(work: Work, step: ReleaseStep) -> dict[str, Any]:
+    release_entry: dict[str, Any] = {
+        "name": step.release,
+        "namespace": step.namespace,
+        "kubeContext": work.context(step.cluster),
+        "chart": f"./charts/{release_folder(step)}",
+        "values": [values_path(step)],
+        "labels": {"part": "gateway" if step in work.gateways else "ledger"},
+    }
+    needs = [
+        f"{work.context(earlier_release.cluster)}/{earlier_release.namespace}/{earlier_release.release}"
+        for earlier_release in work.before(step)
+    ]
+    if needs:
+        release_entry["needs"] = needs
+    if step.later:
+        release_entry |= {"wait": False, "waitForJobs": False}
+    carried = [handoff for handoff in work.waits_for(step) if handoff.crossing is None]
+    hooks = [_build_hook(handoff) for handoff in carried]
+    # the other operator's file must exist, because Helm would install the chart without it
+    awaited = [f"charts/{release_folder(step)}/{h.target_file}" for h in work.files_for(step) if h.crossing == "import"]
+    hooks += [{"events": ["presync"], "command": "test", "args": ["-s", path]} for path in awaited]
+    if hooks:
+        release_entry["hooks"] = hooks
+    return release_entry
+
+
+def _build_hook(handoff: HandoffStep) -> dict[str, Any]:
+    return {"events": ["presync"], "showlogs": True, "command": "sh", "args": [f"./handoffs/{slug(handoff)}.sh"]}
+
+
+def _render_values(step: ReleaseStep) -> str:
+    """The values of a release. Templates insert secrets as JSON, which is valid YAML."""
+    plain, _ = export_values(step)
+    gaps = prerequisites.secret_gaps(step)
+    if not gaps:
+        return dump_document(plain)
+    marks: dict[str, str] = {}
+    for i, gap in enumerate(gaps):
+        mark = f"BEVEL-TUI-SECRET-{i}"
+        _set_value(plain, gap.path, mark)
+        if isinstance(gap.value, SecretValue):
+            marks[mark] = _render_secret(gap.value)
+    # helmfile must not interpret double braces that belong to the chart
+    text = dump_document(plain).replace("{{", '{{ "{{" }}')
+    for mark, template in marks.items():
+        text = text.replace(mark, template)
+    return text
+
+
+def _render_secret(value: SecretValue) -> str:
+    if value.env:
+        return f"{{{{ requiredEnv {json.dumps(value.env)} | toJson }}}}"
+    return f'{{{{ readFile {json.dumps(value.file)} | trimSuffix "\\n" | toJson }}}}'
+
+
+def _set_value(tree: Any, path: tuple[str | int, ...], value: str) -> None:
+    for part, following in pairwise(path):
+        if isinstance(part, str) and part not in tree:
+            tree[part] = [] if isinstance(following, int) else {}
+        tree = tree[part]
+    tree[path[-1]] = value

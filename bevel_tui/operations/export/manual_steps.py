@@ -1,0 +1,51 @@
+"""Releases that the tool must not start by itself, because they need a manual step or something that it cannot
+observe.
+
+The tool keeps the plan's order as far as it can (dependsOn within a cluster, waves over all clusters). All other
+releases are held, and README.md says when to start them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bevel_tui.operations.export.handoffs import build_external_secrets
+from bevel_tui.operations.export.releases import Work
+from bevel_tui.records.steps import HandoffStep, KeysStep, ReleaseStep
+
+
+@dataclass(frozen=True, slots=True)
+class ReleaseHold:
+    """The reasons for holding a release: manual handoffs, keys that the user creates, and releases in other clusters."""
+
+    step: ReleaseStep
+    handoffs: tuple[HandoffStep, ...]
+    keys: tuple[KeysStep, ...]
+    releases: tuple[ReleaseStep, ...]
+
+
+def by_hand(work: Work, engine: str, store: str | None) -> list[HandoffStep]:
+    """The handoffs that the user does."""
+    if engine == "helmfile":
+        return [h for h in work.handoffs if h.crossing is not None]
+    return [h for h in work.handoffs if store is None or build_external_secrets(h, store) is None]
+
+
+def find_holds(work: Work, engine: str, store: str | None) -> dict[str, ReleaseHold]:
+    """The held releases by step id, in the plan's order. Empty for helmfile, which runs on one machine."""
+    if engine == "helmfile":
+        return {}
+    manual = {handoff.id for handoff in by_hand(work, engine, store)}
+    holds_by_step = {}
+    for step in work.releases:
+        handoffs = tuple(handoff for handoff in work.waits_for(step) if handoff.id in manual)
+        # dependsOn of Flux works only within a cluster
+        other_releases = (
+            tuple(earlier_release for earlier_release in work.before(step) if earlier_release.cluster != step.cluster)
+            if engine == "flux"
+            else ()
+        )
+        keys = work.keys_for(step)
+        if handoffs or keys or other_releases:
+            holds_by_step[step.id] = ReleaseHold(step, handoffs, keys, other_releases)
+    return holds_by_step

@@ -1,0 +1,243 @@
+"""Objects that a cluster needs before the first release: namespaces, and Secrets whose values no file may contain."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from bevel_tui.operations.export.handoffs import external_secret
+from bevel_tui.operations.export.releases import FILL_IN, Gap, Work, export_values
+from bevel_tui.platforms.registry import node_keys
+from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.steps import (
+    ClusterFact,
+    KeysStep,
+    NamespaceStep,
+    ObjectValue,
+    PasswordsStep,
+    ReleaseStep,
+    SecretStep,
+    SecretValue,
+)
+from bevel_tui.records.text import shell
+
+#: the Secret with a release's secret values, in the release's namespace
+VALUES_SECRET = "bevel-tui-values-{}"  # noqa: S105 - a name
+#: Its only key. With a key for each value and `targetPath`, Flux would parse the values like `--set`: commas, braces
+#: and backslashes are syntax there, and digits become numbers (fluxcd/pkg, chartutil/values.go).
+VALUES_KEY = "values.yaml"
+
+
+def build_namespaces(work: Work, cluster: str) -> list[MutableObject]:
+    """The namespaces of a cluster."""
+    return [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": step.namespace, "labels": dict(step.labels)}}
+        for step in work.plan.steps
+        if isinstance(step, NamespaceStep) and step.cluster == cluster and step.managed
+    ]
+
+
+def list_secrets(work: Work, cluster: str) -> list[SecretStep]:
+    """The Secrets that charts need."""
+    return [s for s in work.plan.steps if isinstance(s, SecretStep) and s.cluster == cluster and s.managed]
+
+
+def list_keys(work: Work) -> list[KeysStep]:
+    """The Secrets with node keys, which bevel-tui creates itself in a deployment."""
+    return [s for s in work.plan.steps if isinstance(s, KeysStep) and not isinstance(s, PasswordsStep) and s.managed]
+
+
+def list_passwords(work: Work) -> list[PasswordsStep]:
+    """The Secrets with passwords, which bevel-tui generates in a deployment."""
+    return [step for step in work.plan.steps if isinstance(step, PasswordsStep) and step.managed]
+
+
+def secret_gaps(step: ReleaseStep) -> tuple[Gap, ...]:
+    """The secret values of a release."""
+    return tuple(gap for gap in export_values(step)[1] if isinstance(gap.value, SecretValue))
+
+
+def secret_part(step: ReleaseStep, write: Callable[[Gap], str]) -> str:
+    """The parts of a release's values that contain secrets, as JSON. `write` returns the text for each secret.
+
+    Lists are included completely, because Helm replaces lists and does not merge them.
+    """
+    return _render_part(step.values, (), write, whole=False) or "{}"
+
+
+def _render_part(value: Any, path: tuple[str | int, ...], write: Callable[[Gap], str], *, whole: bool) -> str | None:
+    if isinstance(value, SecretValue):
+        return write(Gap(path, value))
+    if isinstance(value, Mapping):
+        parts = ((str(key), _render_part(item, (*path, str(key)), write, whole=whole)) for key, item in value.items())
+        fields = [f"{json.dumps(key)}: {text}" for key, text in parts if text is not None]
+        return f"{{{', '.join(fields)}}}" if fields or whole else None
+    if isinstance(value, list | tuple):
+        if not whole and not _holds_secret(value):
+            return None
+        return f"[{', '.join(_render_part(item, (*path, i), write, whole=True) or '' for i, item in enumerate(value))}]"
+    return json.dumps(FILL_IN if isinstance(value, ClusterFact | ObjectValue) else value) if whole else None
+
+
+def _holds_secret(value: Any) -> bool:
+    parts = value.values() if isinstance(value, Mapping) else value if isinstance(value, list | tuple) else ()
+    return isinstance(value, SecretValue) or any(map(_holds_secret, parts))
+
+
+def build_external_secrets(work: Work, cluster: str, store: str) -> list[MutableObject]:
+    """ExternalSecrets for all of them, from a ClusterSecretStore. Remote keys have the names of the references."""
+    manifests = []
+    for step in list_secrets(work, cluster):
+        remote_keys = {key: _remote_key(value) for key, value in step.data if isinstance(value, SecretValue)}
+        manifest = external_secret(step.name, str(step.namespace), store, remote_keys)
+        if step.secret_type != "Opaque":  # noqa: S105 - a type
+            manifest["spec"]["target"]["template"] = _build_login(step)
+        elif remote_keys:
+            manifest["spec"]["target"]["template"] = {
+                "type": step.secret_type,
+                "data": {
+                    key: _template_value(key) if isinstance(value, SecretValue) else value for key, value in step.data
+                },
+            }
+        manifests.append(manifest)
+    for keys_step in (step for step in list_keys(work) if step.cluster == cluster):
+        remote_keys = {name: (keys_remote(keys_step), name) for name in node_keys(keys_step.keys).NAMES}
+        manifests.append(external_secret(keys_step.name, str(keys_step.namespace), store, remote_keys))
+    for passwords_step in (step for step in list_passwords(work) if step.cluster == cluster):
+        remote_keys = {
+            password.key: (keys_remote(passwords_step), password.key) for password in passwords_step.passwords
+        }
+        manifests.append(external_secret(passwords_step.name, str(passwords_step.namespace), store, remote_keys))
+    for release in (release for release in work.releases if release.cluster == cluster):
+        gaps = secret_gaps(release)
+        if gaps:
+            remote_keys = {key_of(gap): _remote_key(gap.value) for gap in gaps if isinstance(gap.value, SecretValue)}
+            name = VALUES_SECRET.format(release.release)
+            manifest = external_secret(name, str(release.namespace), store, remote_keys)
+            text = secret_part(release, lambda gap: f'{{{{ index . "{key_of(gap)}" | toJson }}}}')
+            manifest["spec"]["target"]["template"] = {"data": {VALUES_KEY: text}}
+            manifests.append(manifest)
+    return manifests
+
+
+def keys_remote(step: KeysStep) -> str:
+    """The key in the store with the keys of a node."""
+    return f"{step.namespace}-{step.name}"
+
+
+def key_of(gap: Gap) -> str:
+    """The data key for the value of a gap."""
+    return gap.dotted.replace("[", ".").replace("]", "")
+
+
+def _remote_key(value: SecretValue) -> tuple[str, str]:
+    """The key in the store for a value: the variable's name, or the last part of the file's path."""
+    return (value.env or str(value.file).rsplit("/", maxsplit=1)[-1], "value")
+
+
+def _template_value(key: str) -> str:
+    return f'{{{{ index . "{key}" }}}}'
+
+
+def _build_login(step: SecretStep) -> dict[str, Any]:
+    data = dict(step.data)
+    server = data["server"]
+    login = (
+        f'{{"auths":{{"{server}":{{"username":"{_template_value("username")}","password":"{_template_value("password")}",'
+        '"auth":"{{ printf "%s:%s" (index . "username") (index . "password") | b64enc }}"}}}'
+    )
+    return {"type": step.secret_type, "data": {".dockerconfigjson": login}}
+
+
+# ---------------------------------------------------------------- manual steps
+
+
+def list_commands(work: Work) -> list[str]:
+    """Commands that create the same Secrets. They read values from variables and files, never from arguments."""
+    command_lines = []
+    for cluster in work.clusters():
+        for step in list_secrets(work, cluster):
+            kubectl = shell.kubectl(work.context(cluster), step.namespace)
+            command_lines.append(_build_command(kubectl, step))
+        for passwords_step in (step for step in list_passwords(work) if step.cluster == cluster):
+            kubectl = shell.kubectl(work.context(cluster), passwords_step.namespace)
+            command_lines.append(_build_passwords_command(kubectl, passwords_step))
+        for release in (release for release in work.releases if release.cluster == cluster):
+            gaps = secret_gaps(release)
+            if gaps:
+                kubectl = shell.kubectl(work.context(cluster), release.namespace)
+                name = VALUES_SECRET.format(release.release)
+                order = {gap.path: f"env.v{i}" for i, gap in enumerate(gaps)}
+                text = secret_part(release, lambda gap, order=order: order[gap.path])  # type: ignore[misc]
+                command_lines.append(
+                    _build_secret_command(
+                        kubectl, name, [gap.value for gap in gaps], f'"{VALUES_KEY}": ({text} | tojson | @base64)'
+                    )
+                )
+    return command_lines
+
+
+def _build_command(kubectl: str, step: SecretStep) -> str:
+    data = dict(step.data)
+    if step.secret_type == "Opaque":  # noqa: S105 - a type
+        return _build_generic_command(kubectl, step.name, data)
+    user, password = data["username"], data["password"]
+    return (
+        f"jq -n --arg user {_quote_value(user)} --arg word {_quote_value(password)} "
+        f'\'{{auths: {{"{data["server"]}": {{username: $user, password: $word, auth: ($user + ":" + $word | @base64)}}}}}}\' '
+        f"| {kubectl} create secret generic {step.name} --type={step.secret_type} --from-file=.dockerconfigjson=/dev/stdin"
+    )
+
+
+def _build_passwords_command(kubectl: str, step: PasswordsStep) -> str:
+    """Generate the passwords that the Secret lacks, as a deployment does. Existing ones stay, so the command can be repeated."""
+    if step.certificate_for is not None:
+        return _build_certificate_command(kubectl, step.name, step.certificate_for)
+    assignments = []
+    for index, password in enumerate(step.passwords):
+        value = "echo p$(openssl rand -hex 16)"
+        if password.former_if is not None:
+            lookup = (
+                f"{kubectl} get {password.former_if.kind.lower()} {password.former_if.name} --ignore-not-found -o name"
+            )
+            value = f'[ -n "$({lookup})" ] && echo {shell.quoted(password.former)} || {value}'
+        assignments.append(f"v{index}=$({value})")
+    fields = ", ".join(f'"{password.key}": (env.v{index} | @base64)' for index, password in enumerate(step.passwords))
+    new_secret = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{step.name}"}}}}'
+    # the resource version of an existing Secret stays, so a replacement fails rather than overwrite another one's change
+    program = f"(.[0] // {new_secret}) | .data = {{{fields}}} + (.data // {{}})"
+    read = f"{kubectl} get secret {step.name} --ignore-not-found -o json"
+    write = f'{kubectl} "$([ -n "$old" ] && echo replace || echo create)" -f -'
+    return f'old=$({read}) && printf %s "$old" | {" ".join(assignments)} jq -s {shell.quoted(program)} | {write}'
+
+
+def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
+    """Create a Secret with a self-signed certificate unless it exists. The key is never written to a file."""
+    extensions = f"-addext {shell.quoted(f'subjectAltName=DNS:{host}')} -addext basicConstraints=critical,CA:FALSE"
+    key = "v0=$(openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256)"
+    request = (
+        f"openssl req -config /dev/null -x509 -key /dev/stdin -days 3650 -subj /CN=$(openssl rand -hex 8) {extensions}"
+    )
+    fields = '"tls.key": (env.v0 | @base64), "tls.crt": (env.v1 | @base64)'
+    secret = shell.quoted(f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}')
+    create = f'v0="$v0" v1="$v1" jq -n {secret} | {kubectl} create -f -'
+    return f'{kubectl} get secret {name} > /dev/null 2>&1 || ({key} && v1=$(echo "$v0" | {request}) && {create})'
+
+
+def _build_generic_command(kubectl: str, name: str, data: dict[str, Any]) -> str:
+    """Create a Secret from JSON on standard input, because all users of the machine can see arguments."""
+    fields = ", ".join(f'"{key}": (env.v{i} | @base64)' for i, key in enumerate(data))
+    return _build_secret_command(kubectl, name, list(data.values()), fields)
+
+
+def _build_secret_command(kubectl: str, name: str, values: list[Any], fields: str) -> str:
+    exports = " ".join(f"v{i}={_quote_value(value)}" for i, value in enumerate(values))
+    secret_text = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}'
+    return f"{exports} jq -n {shell.quoted(secret_text)} | {kubectl} apply -f -"
+
+
+def _quote_value(value: Any) -> str:
+    if not isinstance(value, SecretValue):
+        return shell.quoted(value)
+    return f'"${{{value.env}:?}}"' if value.env else f'"$(cat {shell.quoted(value.file)})"'

@@ -1,0 +1,40 @@
+"""The alert rules as files for a Prometheus without its operator, one for each cluster."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui.operations.export.releases import Work
+from bevel_tui.operations.export.yaml_text import dump_document
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.records.errors import BevelError, Code
+
+
+def render_rule_files(work: Work) -> dict[str, str]:
+    """The files by name. Raises BevelError(USAGE) if the preset has no section `monitoring`.
+
+    The files differ, because a rule about a missing node may only be in the Prometheus that reads the node's cluster.
+    """
+    groups: dict[str, dict[str, list[dict[str, Any]]]] = {}
+    for step in work.releases:
+        if step.origin != "own":
+            continue
+        for manifest in manifests(step):
+            if manifest["kind"] != "PrometheusRule":
+                continue
+            for group in manifest["spec"]["groups"]:
+                rules = groups.setdefault(step.cluster, {}).setdefault(group["name"], [])
+                # all organizations have the rules about the whole ledger
+                rules += [rule for rule in group["rules"] if rule not in rules]
+    if not groups:
+        raise BevelError(
+            Code.USAGE,
+            "The preset has no alert rules, because it has no `monitoring` section.",
+            remedy="Add `monitoring: {}` to the preset.",
+        )
+    return {
+        f"{cluster}.yaml": dump_document(
+            {"groups": [{"name": name, "rules": rules} for name, rules in by_name.items()]}
+        )
+        for cluster, by_name in groups.items()
+    }

@@ -1,0 +1,271 @@
+"""The README of an export: its files, and the manual steps in order."""
+
+from __future__ import annotations
+
+from bevel_tui.operations.export import argocd, prerequisites
+from bevel_tui.operations.export.handoffs import outgoing_file, slug
+from bevel_tui.operations.export.manual_steps import by_hand, find_holds
+from bevel_tui.operations.export.releases import Work, export_values, release_folder, value_command
+from bevel_tui.platforms.registry import node_keys
+from bevel_tui.records.steps import DnsStep, HandoffStep, KeysStep, SecretValue
+from bevel_tui.records.text.shell import kubectl
+
+TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
+
+_NEEDS = {
+    "flux": "Follow these steps in order.\n",
+    "argocd": "Follow these steps in order. Register every cluster in Argo CD under its context name.\n",
+    "helmfile": "Follow these steps in order, in this folder. helmfile runs on one machine, whose kubeconfig must contain all the contexts. "
+    "helmfile requires helm, kubectl and jq.\n",
+}
+
+_START = {
+    "flux": """\
+Commit this folder to the root of {repository} (branch {branch}). Each cluster runs its own Flux instance. Configure
+each instance to read the folder for its cluster.
+If you use External Secrets, install it first.
+
+{bootstrap}
+""",
+    "argocd": """\
+Commit this folder to the root of {repository} (branch {branch}). Enable health checks for Applications in Argo CD.
+Otherwise, Argo CD does not wait between waves (argocd-cm: `resource.customizations.health.argoproj.io_Application`, see
+Argo CD's documentation).
+
+    kubectl apply -f root.yaml
+
+Argo CD renders charts without querying the cluster, so Helm's `lookup` returns nothing. As a result, in Fabric, peers of an
+organization that also runs orderers look for their orderers' certificate under a different name (<peer>-orderer-tls-cacert).
+""",
+    "helmfile": """\
+In this folder, run:
+
+    helmfile sync
+""",
+}
+
+
+def render_readme(work: Work, engine: str, *, repository: str, branch: str, store: str | None) -> str:
+    """The text of README.md."""
+    network = work.network
+    bootstrap = "\n".join(
+        f"    {kubectl(work.context(c))} apply -f clusters/{c}/ -R   # or a Flux Kustomization for that folder"
+        for c in work.clusters()
+    )
+    start = _START[engine].format(repository=repository, branch=branch, bootstrap=bootstrap)
+    parts = [
+        f"# {network.name} for {TITLES[engine]}\n",
+        f"Written by bevel-tui from the plan for a {network.platform.type} network "
+        f"(releases: {len(work.releases)}, clusters: {len(work.clusters())}). `charts/` contains a copy of each release's chart, with its "
+        "dependencies and patches. Files from other releases are added during the deployment. "
+        "The exported files contain no secrets.\n",
+        _NEEDS[engine],
+        *_explain_gateways(work, engine, repository, branch),
+        *_explain_records(work),
+        *_explain_gaps(work),
+        *_explain_secrets(work, engine, store),
+        f"## {'The rest' if work.gateways else 'Start'}\n",
+        start,
+        *_explain_handoffs(work, engine, store),
+        *_explain_holds(work, engine, store),
+        "## Check\n",
+        f"{TITLES[engine]} does not test connections from outside the clusters. To test them, run bevel-tui with the same preset:\n",
+        "    bevel-tui check --preset FILE\n",
+    ]
+    return "\n".join(parts)
+
+
+def _explain_gateways(work: Work, engine: str, repository: str, branch: str) -> list[str]:
+    """How to install the gateways before all other releases."""
+    if not work.gateways:
+        return []
+    if engine == "helmfile":
+        lines = ["    helmfile sync --selector part=gateway"]
+    else:
+        lines = [f"Commit this folder to {repository} (branch {branch}), then:\n"]
+        lines += [
+            f"    {kubectl(work.context(cluster) if engine == 'flux' else None)} apply -f "
+            + " -f ".join(_files_of_gateway(work, engine, cluster))
+            for cluster in dict.fromkeys(step.cluster for step in work.gateways)
+        ]
+    return ["## Gateways\n", *lines, ""]
+
+
+def _files_of_gateway(work: Work, engine: str, cluster: str) -> list[str]:
+    steps = [step for step in work.gateways if step.cluster == cluster]
+    if engine == "argocd":
+        return [
+            f"apps/{cluster}-groundwork.yaml",
+            *(f"apps/{argocd.application_name(work, step)}.yaml" for step in steps),
+        ]
+    folder = f"clusters/{cluster}"
+    releases = [f"{folder}/releases/{step.namespace}-{step.release}.yaml" for step in steps]
+    return [f"{folder}/00-namespaces.yaml", f"{folder}/01-source.yaml", *releases]
+
+
+def _explain_records(work: Work) -> list[str]:
+    """The DNS records. They must exist before nodes enrol or connect."""
+    if not any(isinstance(step, DnsStep) for step in work.plan.steps):
+        return []
+    return [
+        "## DNS records\n",
+        "The ledger's components use their DNS names when they start. Create the records, and wait until the names resolve to the gateways:\n",
+        "    bevel-tui dns --preset FILE       # shows the records and the name servers' responses\n",
+    ]
+
+
+def _explain_gaps(work: Work) -> list[str]:
+    places_by_question: dict[tuple[str, str], list[str]] = {}
+    for step in work.releases:
+        for gap in export_values(step)[1]:
+            if not isinstance(gap.value, SecretValue):
+                places_by_question.setdefault((gap.dotted, value_command(work, step, gap)), []).append(
+                    release_folder(step)
+                )
+    rows = [
+        f"- `{dotted}` of {', '.join(places)}: `{question}`"
+        for (dotted, question), places in places_by_question.items()
+    ]
+    if not rows:
+        return []
+    return [
+        "## To fill in\n",
+        "Replace the FILL-IN markers with these values, which are available only from the clusters. "
+        "(No storage values are needed if the preset has `clusters[].storage` or a provider that Bevel's charts "
+        "support.)\n",
+        *rows,
+        "",
+    ]
+
+
+def _explain_secrets(work: Work, engine: str, store: str | None) -> list[str]:
+    keys_steps = prerequisites.list_keys(work)
+    commands = prerequisites.list_commands(work)
+    lines: list[str] = []
+    if commands and store is not None:
+        lines += [
+            f"ExternalSecrets read the secret values from the ClusterSecretStore `{store}`, using the variable names as keys.\n"
+        ]
+    elif commands and engine == "helmfile":
+        lines += ["helmfile reads secret values from the environment when it runs. First, set the variables and run:\n"]
+        lines += [
+            f"    {kubectl(work.context(cluster))} create namespace {space['metadata']['name']}"
+            for cluster in work.clusters()
+            for space in prerequisites.build_namespaces(work, cluster)
+        ]
+        lines += [f"    {command}" for command in commands if "bevel-tui-values-" not in command]
+        lines += [""]
+    elif commands:
+        lines += [
+            "Make sure that the namespaces exist, then set the variables and run:\n",
+            *(f"    {command}" for command in commands),
+            "",
+        ]
+    if engine == "argocd":
+        lost = [(step, gap) for step in work.releases for gap in prerequisites.secret_gaps(step)]
+        if lost:
+            lines += [
+                "Argo CD cannot insert data from a Secret into Helm values. Use a plugin such as argocd-vault-plugin for these values:\n"
+            ]
+            lines += [f"- {release_folder(step)}: `{gap.dotted}`: {gap.value}" for step, gap in lost] + [""]
+    passwords_steps = prerequisites.list_passwords(work)
+    if passwords_steps and store is not None:
+        lines += ["Add a random password of letters and digits to the store for each of these properties:\n"]
+        for step in passwords_steps:
+            names = ", ".join(password.key for password in step.passwords)
+            lines.append(f"- `{prerequisites.keys_remote(step)}`: {names}")
+        lines += [""]
+    if passwords_steps:
+        lines += [
+            "These releases use random passwords, and the gateways publish no administration. If bevel-tui 0.2.0 or earlier "
+            "exported the running network, applying them restarts each node and changes its passwords. docs/exposure.md of "
+            "bevel-tui lists the changes.\n"
+        ]
+    if keys_steps:
+        lines += [*_node_keys(work, keys_steps, store), ""]
+    return ["## Secrets\n", *lines, ""] if lines else []
+
+
+def _node_keys(work: Work, keys_steps: list[KeysStep], store: str | None) -> list[str]:
+    """How to create the node keys that bevel-tui creates in a deployment, with the tool that Bevel's charts use."""
+    lines = [
+        "Each of these Secrets must contain a node's keys before you install the node's release, because Bevel's "
+        "chart creates incomplete keys. Create a set of keys for each Secret, then delete the files. "
+        "To choose the account password, add `--accountPassword`. Otherwise, the tool generates one.\n"
+    ]
+    for step in keys_steps:
+        files = " ".join(f"--from-file={name}" for name in node_keys(step.keys).NAMES)
+        folder = f"keys/{step.cluster}-{step.name}"
+        lines.append(f"    {node_keys(step.keys).TOOL} --outputPath {folder}")
+        if store is None:
+            create = f"{kubectl(work.context(step.cluster), step.namespace)} create secret generic"
+            lines.append(f"    (cd {folder}/*/member0 && {create} {step.name} {files})")
+    if store is not None:
+        lines += [
+            f"\nAdd the file contents to the store behind `{store}`, as properties with these names "
+            f"({', '.join(node_keys(keys_steps[0].keys).NAMES)}):\n",
+            *(f"- `{prerequisites.keys_remote(step)}`" for step in keys_steps),
+        ]
+    return lines
+
+
+def _explain_handoffs(work: Work, engine: str, store: str | None) -> list[str]:
+    if not work.handoffs:
+        return []
+    lines = ["## Handoffs\n"]
+    if engine == "helmfile":
+        lines += ["helmfile copies data between releases automatically, using the scripts in `handoffs/`.\n"]
+    carried = [h for h in work.handoffs if h not in by_hand(work, engine, store)]
+    if carried and engine != "helmfile":
+        lines += [f"External Secrets copies {', '.join(h.id for h in carried)} through `{store}`.\n"]
+    manual = by_hand(work, engine, store)
+    if not manual:
+        return lines
+    if engine == "helmfile":
+        lines += ["Operators exchange these files:\n"]
+    else:
+        lines += [
+            f"{TITLES[engine]} cannot copy these items. When an item's source is ready, run its script. "
+            "If the script writes a chart file, commit and push the file.\n"
+        ]
+    return [*lines, *(_by_hand(handoff) for handoff in manual), ""]
+
+
+_GO_ON = {
+    "flux": "suspended: Flux's dependsOn only works within a cluster, and Flux cannot wait for manual steps. Resume a release with\n"
+    "`flux resume helmrelease RELEASE -n NAMESPACE`, or set `suspend: false` in its file",
+    "argocd": "not synced automatically, and later waves wait for them. Resume a release with `argocd app sync APPLICATION`. For\n"
+    "an automated sync, add `automated: {}` to `syncPolicy` in its file in `apps/` and push the change; the parent Application\n"
+    "reverts changes made in the cluster",
+}
+
+
+def _explain_holds(work: Work, engine: str, store: str | None) -> list[str]:
+    """When to start the held releases, in a possible order."""
+    held_releases = find_holds(work, engine, store)
+    if not held_releases:
+        return []
+    rows = []
+    for hold in held_releases.values():
+        needed = [
+            *(f"`handoffs/{slug(handoff)}.sh` was run" for handoff in hold.handoffs),
+            *(f"Secret `{keys.name}` exists" for keys in hold.keys),
+            *(f"{release_folder(release)} is ready" for release in hold.releases),
+        ]
+        rows.append(f"1. **{release_folder(hold.step)}**, when {', '.join(needed)}")
+    return ["## Held back\n", f"These are {_GO_ON[engine]}.\n", *rows, ""]
+
+
+def _by_hand(handoff: HandoffStep) -> str:
+    """One manual handoff."""
+    source, target_object = handoff.source, handoff.target_object
+    into = handoff.target_step or (
+        f"{target_object.kind} {target_object.name}" if target_object else handoff.target_cluster
+    )
+    name = f"sh handoffs/{slug(handoff)}.sh"
+    transfer = f"{source.kind} {source.name} of {handoff.cluster}/{source.namespace} -> {into}"
+    if handoff.crossing == "import":
+        return f"1. `{name} FILE`: {transfer}; FILE is the file from the operator of {handoff.organization}"
+    if handoff.crossing == "export":
+        return f"1. `{name}`: {transfer}; give `{outgoing_file(handoff)}` to the operator of {', '.join(handoff.receivers)}"
+    return f"1. `{name}`: {transfer}"

@@ -1,0 +1,191 @@
+"""The releases of a plan for an export: order, values, gaps and files from handoffs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+
+from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
+from bevel_tui.records.steps import (
+    AnyStep,
+    ClusterFact,
+    HandoffStep,
+    KeysStep,
+    ObjectValue,
+    PasswordsStep,
+    ReleaseStep,
+    SecretValue,
+)
+from bevel_tui.records.text import shell
+
+#: placeholder for values that only the cluster knows
+FILL_IN = "FILL-IN"
+
+
+@dataclass(frozen=True, slots=True)
+class Gap:
+    """A value that the exported file cannot contain. `path` is its place in the values, with list positions as
+    numbers."""
+
+    path: tuple[str | int, ...]
+    value: SecretValue | ClusterFact | ObjectValue
+
+    @property
+    def dotted(self) -> str:
+        """The path in the syntax of Helm and Flux: ``a.b[0].c``."""
+        text = ""
+        for part in self.path:
+            text += f"[{part}]" if isinstance(part, int) else f".{part}" if text else part
+        return text
+
+
+@dataclass(frozen=True)
+class Work:
+    """A plan from the view of another deployment tool. It contains only steps of managed organizations."""
+
+    network: Network
+    plan: Plan
+
+    @cached_property
+    def releases(self) -> tuple[ReleaseStep, ...]:
+        """The releases of this operator, in a possible order."""
+        return tuple(step for step in self.plan.steps if isinstance(step, ReleaseStep) and step.managed)
+
+    @cached_property
+    def gateways(self) -> tuple[ReleaseStep, ...]:
+        """Releases without an organization: gateways, and external-dns."""
+        return tuple(step for step in self.releases if step.organization is None)
+
+    @cached_property
+    def handoffs(self) -> tuple[HandoffStep, ...]:
+        """The handoffs that this operator sends or receives."""
+        return tuple(s for s in self.plan.steps if isinstance(s, HandoffStep) and (s.managed or s.crossing))
+
+    @cached_property
+    def _steps(self) -> Mapping[str, AnyStep]:
+        return {step.id: step for step in self.plan.steps}  # type: ignore[misc]
+
+    def context(self, cluster: str) -> str:
+        """The kubeconfig context of a cluster."""
+        return self.network.cluster(cluster).context
+
+    def clusters(self) -> list[str]:
+        """The clusters with releases, in the order of the network."""
+        used = {step.cluster for step in self.releases}
+        return [cluster.name for cluster in self.network.clusters if cluster.name in used]
+
+    def before(self, step: ReleaseStep) -> tuple[ReleaseStep, ...]:
+        """The releases that must be installed directly before this one. Steps of other kinds are skipped."""
+        earlier_releases: dict[str, ReleaseStep] = {}
+        for earlier_step in self._find_earlier_steps(step):
+            if isinstance(earlier_step, ReleaseStep) and earlier_step.managed:
+                earlier_releases[earlier_step.id] = earlier_step
+        return tuple(release for release in self.releases if release.id in earlier_releases)
+
+    def waits_for(self, step: ReleaseStep) -> tuple[HandoffStep, ...]:
+        """The handoffs between this release and the releases before it."""
+        handoff_ids = {
+            earlier_step.id for earlier_step in self._find_earlier_steps(step) if isinstance(earlier_step, HandoffStep)
+        }
+        handoff_ids |= {h.id for h in self.handoffs if h.target_step == step.id}
+        return tuple(handoff for handoff in self.handoffs if handoff.id in handoff_ids)
+
+    def keys_for(self, step: ReleaseStep) -> tuple[KeysStep, ...]:
+        """The Secrets with node keys that this release needs."""
+        return tuple(
+            earlier_step
+            for earlier_step in self._find_earlier_steps(step)
+            if isinstance(earlier_step, KeysStep)
+            and not isinstance(earlier_step, PasswordsStep)
+            and earlier_step.managed
+        )
+
+    def files_for(self, step: ReleaseStep) -> tuple[HandoffStep, ...]:
+        """The handoffs that write a file of this release's chart."""
+        return tuple(handoff for handoff in self.handoffs if handoff.target_step == step.id)
+
+    def wave(self, step: ReleaseStep) -> int:
+        """The length of the longest chain of releases before it."""
+        if step.id not in self._waves:
+            self._waves[step.id] = max(
+                (self.wave(earlier_release) + 1 for earlier_release in self.before(step)), default=0
+            )
+        return self._waves[step.id]
+
+    @cached_property
+    def _waves(self) -> dict[str, int]:
+        return {}
+
+    def _find_earlier_steps(self, step: AnyStep) -> Iterator[AnyStep]:
+        """The steps that `step` needs, directly or through steps that are not releases."""
+        visited: set[str] = set()
+        waiting = list(step.needs)
+        while waiting:
+            name = waiting.pop()
+            if name in visited:
+                continue
+            visited.add(name)
+            earlier_step = self._steps[name]
+            yield earlier_step
+            if not isinstance(earlier_step, ReleaseStep):
+                waiting += earlier_step.needs
+
+
+def release_folder(step: ReleaseStep) -> str:
+    """The folder of a release: cluster/namespace/release."""
+    return f"{step.cluster}/{step.namespace}/{step.release}"
+
+
+def export_values(step: ReleaseStep) -> tuple[dict[str, Any], tuple[Gap, ...]]:
+    """The values for the file, and the gaps in them.
+
+    Secrets are left out. Facts of clusters are `FILL_IN`, or an empty mapping for parameters.
+    """
+    gaps: list[Gap] = []
+    plain = _replace_gaps(step.values, (), gaps)
+    return plain, tuple(gaps)
+
+
+_NOTHING = object()
+
+
+def _replace_gaps(value: Any, path: tuple[str | int, ...], gaps: list[Gap]) -> Any:
+    if isinstance(value, SecretValue | ClusterFact | ObjectValue):
+        gaps.append(Gap(path, value))
+        if isinstance(value, SecretValue):
+            return _NOTHING
+        return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
+    if isinstance(value, Mapping):
+        plain_values = {str(key): _replace_gaps(item, (*path, str(key)), gaps) for key, item in value.items()}
+        return {key: item for key, item in plain_values.items() if item is not _NOTHING}
+    if isinstance(value, list | tuple):
+        plain_items = [_replace_gaps(item, (*path, i), gaps) for i, item in enumerate(value)]
+        return ["" if item is _NOTHING else item for item in plain_items]
+    return value
+
+
+def value_command(work: Work, step: ReleaseStep, gap: Gap) -> str:
+    """The command that prints the value of a gap that is not secret."""
+    value = gap.value
+    if isinstance(value, ClusterFact):
+        context = work.context(value.cluster or step.cluster)
+        kubectl = shell.kubectl(context)
+        match value.what:
+            case "provisioner" | "parameters":
+                if value.storage_class:
+                    return f"{kubectl} get storageclass {value.storage_class} -o yaml  # {value.what}"
+                return f"{kubectl} get storageclass -o yaml  # {value.what} of the default class"
+            case "server":
+                return f"{kubectl} config view --minify -o jsonpath='{{.clusters[0].cluster.server}}'"
+            case "node-address":
+                return f"{kubectl} get nodes -o wide"
+            case _:
+                return f"{kubectl} get services -A  # EXTERNAL-IP of the gateway"
+    if isinstance(value, ObjectValue):
+        get_command = f"{shell.kubectl(work.context(step.cluster), value.ref.namespace)} get {value.ref.kind.lower()}"
+        field_note = f" {value.field} of" if value.field else ""
+        return f"{get_command} {value.ref.name} -o yaml  #{field_note} {value.key}, as {value.form}"
+    return ""

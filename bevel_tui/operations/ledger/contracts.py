@@ -1,0 +1,184 @@
+"""Entry points: deploy and call the user's contracts through the platform's module `contracts`.
+
+Some platforms describe contracts in the preset. Their contracts are deployed by an ordinary run, so that the preset stays the
+one description of the network. Other platforms deploy a contract with a transaction.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from contextlib import aclosing, asynccontextmanager
+from dataclasses import replace
+from pathlib import Path
+
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.network import load, rules
+from bevel_tui.network.model import Network
+from bevel_tui.network.save import dump
+from bevel_tui.operations.deploy.entry_points import deploy
+from bevel_tui.operations.deploy.ledger_access import ClusterLedger
+from bevel_tui.operations.ledger.read_ledger import open_ledger
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
+from bevel_tui.platforms.common.module_protocols import Contracts
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.contracts import (
+    ClientIdentity,
+    Contract,
+    ContractCall,
+    ContractRequest,
+    ContractResult,
+    ContractSource,
+)
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import AnyEvent, ReleaseApplied, RunFinished
+from bevel_tui.records.preset_problem import format_path, printable
+
+#: fields of a request that only some platforms use, with their options
+_OPTIONS = {
+    "channel": "--channel",
+    "key": "--key-env or --key-file",
+    "value": "--value",
+    "user": "--user",
+    "transient": "--transient",
+    "endorsers": "--endorser",
+    "address": "--address",
+    "registry": "--registry",
+    "collections": "--collections",
+    "policy": "--policy",
+}
+
+ShowRun = Callable[[AsyncIterator[AnyEvent]], Awaitable[object]]
+
+
+def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network | None:
+    """The network with this contract, or None if its presets do not describe contracts. Raises BevelError."""
+    changed = _find_module(network, source).add_to_preset(network, source, preset_folder)
+    if changed is not None:
+        _refuse_new_errors(network, changed)
+        load.parse(dump(changed), source="the preset with this contract")
+    return changed
+
+
+def _refuse_new_errors(network: Network, changed: Network) -> None:
+    """Name the fields, but no lines: the user has not written them. Raises BevelError(USAGE)."""
+    former_problems = rules.problems(network)
+    errors = [one for one in rules.problems(changed) if one.severity == "error" and one not in former_problems]
+    if errors:
+        raise BevelError(
+            Code.USAGE,
+            f"The contract does not fit network {network.name}.",
+            details=tuple(f"{format_path(error.path)}: {printable(error.message, 2000)}" for error in errors),
+            remedy="Correct the options, or the file that they name. The preset and the clusters are unchanged.",
+        )
+
+
+async def deploy_contract(
+    network: Network, source: ContractSource, options: RunOptions, cancel: Cancellation | None, show: ShowRun | None
+) -> ContractResult:
+    """Deploy a contract. `show` reads the events of the run, if there is one. Raises BevelError."""
+    module = _find_module(network, source)
+    wanted = add_to_preset(network, source, None)
+    has_changed = None if wanted is None else await _deploy_network(wanted, options, cancel, show)
+    async with _open_contracts(wanted or network, options.kubeconfig, changes=True) as access:
+        result = await module.deploy(access.network, access, source)
+    return result if has_changed is None else replace(result, changed=has_changed)
+
+
+async def _deploy_network(
+    network: Network, options: RunOptions, cancel: Cancellation | None, show: ShowRun | None
+) -> bool:
+    """Run a deployment, and return whether it has changed a release. Raises BevelError if it fails."""
+    seen: list[AnyEvent] = []
+
+    async def record_events() -> AsyncIterator[AnyEvent]:
+        async with aclosing(deploy(network, None, options, cancel=cancel)) as events:
+            async for event in events:
+                seen.append(event)
+                yield event
+
+    if show is not None:
+        await show(record_events())
+    else:
+        async for _ in record_events():
+            pass
+    finished = next(event for event in reversed(seen) if isinstance(event, RunFinished))
+    if finished.outcome not in ("ok", "unreachable"):  # after a failed check, the contract is deployed all the same
+        by_outcome = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
+        code = next(
+            (code for code in Code if code == finished.code), by_outcome.get(finished.outcome, Code.STEP_FAILED)
+        )
+        details = tuple((finished.error or "").splitlines())
+        raise BevelError(code, "The contract was not deployed.", remedy=finished.remedy, details=details)
+    return any(isinstance(event, ReleaseApplied) for event in seen)
+
+
+async def invoke_contract(network: Network, call: ContractCall, kubeconfig: str | None) -> ContractResult:
+    """Send a transaction and wait until it is committed. Raises BevelError."""
+    module = _find_module(network, call)
+    async with _open_contracts(network, kubeconfig, changes=True) as access:
+        return await module.invoke(access.network, access, call)
+
+
+async def query_contract(network: Network, call: ContractCall, kubeconfig: str | None) -> ContractResult:
+    """Call a function without a transaction. Raises BevelError."""
+    module = _find_module(network, call)
+    if not (call.contract and call.function):
+        raise BevelError(Code.USAGE, "A query needs the names of a contract and a function.")
+    async with _open_contracts(network, kubeconfig) as access:
+        return replace(await module.query(access.network, access, call), changed=False)
+
+
+async def list_contracts(network: Network, kubeconfig: str | None) -> Sequence[Contract]:
+    """The contracts that this operator can call. Raises BevelError."""
+    module = _find_module(network, ContractRequest())
+    async with _open_contracts(network, kubeconfig) as access:
+        return await module.list_contracts(access.network, access)
+
+
+async def read_client_files(
+    network: Network, identity: ClientIdentity | None, kubeconfig: str | None
+) -> Mapping[str, str]:
+    """The files of a client program that come from the clusters. Raises BevelError."""
+    if identity is None:
+        request = ContractCall()
+    else:
+        _require_own_organization(network, identity.organization)
+        request = ContractCall(user=identity.user)
+    module = _find_module(network, request)
+    async with _open_contracts(network, kubeconfig) as access:
+        return await module.read_client_files(access.network, access, identity)
+
+
+def _find_module(network: Network, request: ContractRequest) -> Contracts:
+    """The platform's module. Raises BevelError if there is none, or if it cannot serve the request."""
+    kind = platform(network.platform.type)
+    module = kind.contracts()
+    if module is None:
+        remedy = "Use the ledger's own tools. `bevel-tui connect` writes the addresses that they need."
+        raise BevelError(Code.USAGE, f"bevel-tui does not deploy or call contracts on {kind.title}.", remedy=remedy)
+    for name, option in _OPTIONS.items():
+        if getattr(request, name, None) and name not in module.OPTIONS:
+            raise BevelError(Code.USAGE, f"{kind.title} does not use {option}.", remedy="Omit the option.")
+    if request.organization:
+        _require_own_organization(network, request.organization)
+    return module
+
+
+def _require_own_organization(network: Network, name: str) -> None:
+    names = [organization.name for organization in network.organizations if organization.managed]
+    if name not in names:
+        message = f"You operate no organization named {name} in network {network.name}."
+        raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(names)}.")
+
+
+@asynccontextmanager
+async def _open_contracts(
+    network: Network, kubeconfig: str | None, *, changes: bool = False
+) -> AsyncIterator[ClusterLedger]:
+    async with open_ledger(network, kubeconfig, None, changes=changes) as access:
+        try:
+            yield access
+        except LedgerUnreadable as refusal:
+            message = f"The ledger cannot be reached: {refusal.problem.cause}."
+            raise BevelError(Code.ACCESS_DENIED, message, remedy=refusal.problem.remedy or None) from None

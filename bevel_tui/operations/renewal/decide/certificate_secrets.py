@@ -1,0 +1,118 @@
+"""Find the Secrets whose own keys sign their new certificates, and those that nothing can renew."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from bevel_tui.clusters.secret_certificates import take_certificates
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.operations.renewal.decide.organization_certificates import read_expiry
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret, certificates_in
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.protocols.certificates import read_pem
+from bevel_tui.reachability.protocols.tls import names_any_of
+from bevel_tui.records.objects import Object, get_name, get_namespace
+from bevel_tui.records.renewal import Renewal, State
+from bevel_tui.records.snapshot import CertificateFacts
+from bevel_tui.records.steps import ObjectRef
+
+
+@dataclass(frozen=True, slots=True)
+class CertificateSecret:
+    """A Secret with a certificate and its key. `now` and `before` are the certificates (PEM) by entry; `before` has
+    those that were replaced until their renewal has finished."""
+
+    cluster: str
+    organization: str
+    ref: ObjectRef
+    own: SelfSignedSecret
+    now: Mapping[str, bytes]
+    before: Mapping[str, bytes]
+
+    @property
+    def pem(self) -> bytes:
+        """The server's certificate."""
+        return self.now[self.own.certificate]
+
+    @property
+    def replaced(self) -> list[tuple[bytes, bytes]]:
+        """Old and new certificates."""
+        return [(old, self.now[key]) for key, old in self.before.items()]
+
+    @property
+    def lacks(self) -> tuple[str, ...]:
+        """The DNS names that the server's certificate should contain, but does not."""
+        server_certificate = read_pem(self.pem.decode(errors="replace"))
+        return tuple(
+            name
+            for name in self.own.names
+            if server_certificate is not None and not names_any_of(server_certificate, (name,))
+        )
+
+    def report(self, state: State, text: str = "") -> Renewal:
+        """Report the state of its renewal."""
+        return Renewal(
+            state=state,
+            cluster=self.cluster,
+            organization=self.organization,
+            name=self.ref.name,
+            role="tls",
+            ends=min(read_expiry(pem) for pem in self.now.values()),
+            text=text,
+        )
+
+
+def find_due_secrets(
+    network: Network, running: Running, wanted: RenewalScope
+) -> tuple[list[CertificateSecret], list[Renewal]]:
+    """The Secrets of this operator's organizations to renew, and reports about those that cannot be renewed."""
+    certificates = platform(network.platform.type).certificates()
+    if certificates is None:
+        return [], []
+    own = [organization for organization in network.organizations if organization.managed]
+    found = apply_to_each(lambda org: running.namespace(org.cluster, namespace_of(network, org)).secrets, own)
+    due, unrenewable, deadline = [], [], running.time + wanted.within
+    for org, secrets in zip(own, found, strict=True):
+        for secret in secrets:
+            tls = _read_secret(org, secret, certificates.self_signed(network, org, get_name(secret)))
+            if tls is not None and (tls.before or tls.lacks or min(map(read_expiry, tls.now.values())) < deadline):
+                due.append(tls)
+            facts = take_certificates({**secret, "data": dict(secret.get("data") or {})})  # it erases the values
+            others = [fact for fact in facts if fact.key in certificates.NOT_RENEWED and fact.not_after < deadline]
+            if first := min(others, key=lambda fact: fact.not_after, default=None):
+                unrenewable.append(_report_unrenewable(org, first, certificates.NOT_RENEWED[first.key]))
+    return due, unrenewable
+
+
+def _read_secret(org: Organization, secret: Object, layout: SelfSignedSecret | None) -> CertificateSecret | None:
+    data = secret.get("data") or {}
+    if layout is None or not data.get(layout.key) or not _decode_certificates(data, layout.certificate):
+        return None
+    now, before = (
+        {key: pem for key in layout.places if (pem := _decode_certificates(data, key + suffix))}
+        for suffix in ("", BEFORE)
+    )
+    ref = ObjectRef("v1", "Secret", get_name(secret), get_namespace(secret))
+    return CertificateSecret(org.cluster, org.name, ref, layout, now, before)
+
+
+def _report_unrenewable(org: Organization, fact: CertificateFacts, reason: str) -> Renewal:
+    return Renewal(
+        state="left",
+        cluster=org.cluster,
+        organization=org.name,
+        name=fact.name,
+        role="tls",
+        ends=fact.not_after,
+        text=reason,
+    )
+
+
+def _decode_certificates(data: Mapping[str, str], key: str) -> bytes:
+    return certificates_in(base64.b64decode(data.get(key) or ""))

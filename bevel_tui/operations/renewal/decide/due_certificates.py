@@ -1,0 +1,142 @@
+"""Which certificates of the organizations with CAs are due, including those of the CAs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.operations.renewal.decide.organization_certificates import (
+    CA_PERIOD,
+    UNFINISHED,
+    OrganizationCertificates,
+    read_expiry,
+    read_organization,
+)
+from bevel_tui.operations.renewal.decide.user_states import find_record, find_users, list_unfinished
+from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.renewal.renewal_records import REVOKED
+from bevel_tui.records.effects import USER
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import get_annotations
+
+#: minimum remaining lifetime of a CA in seconds while other certificates are renewed: a year for them, and half a
+#: year to spare
+_CA_LASTS = 548 * 86400.0
+#: after this time, an unfinished run no longer prevents the next renewal of the CA
+_RECENT = timedelta(days=30)
+_EXPIRED = (
+    "the ledger identifies this administrator by its certificate, which must be valid to register its replacement"
+)
+
+
+@dataclass(frozen=True, slots=True)
+class RenewalScope:
+    """The certificates to renew: those that expire within `within` seconds, and with `authorities` those of all CAs.
+
+    With `new_keys`, only those of these users (``USER`` or ``ORGANIZATION/USER``).
+    """
+
+    within: float
+    authorities: bool = False
+    new_keys: tuple[str, ...] = ()
+
+
+def list_due_organizations(
+    network: Network, running: Running, wanted: RenewalScope
+) -> tuple[OrganizationCertificates, ...]:
+    """This operator's organizations with the certificates that are due in each. Raises BevelError."""
+    own = [organization for organization in network.organizations if organization.managed]
+    everywhere = apply_to_each(lambda organization: _decide_organization(network, organization, running, wanted), own)
+    if wanted.new_keys:
+        _choose_users(everywhere, wanted.new_keys)
+    return tuple(everywhere)
+
+
+def _choose_users(everywhere: Sequence[OrganizationCertificates], names: Iterable[str]) -> None:
+    """Make these users due. Raises BevelError(USAGE)."""
+    users = {
+        f"{org.organization.name}/{name}": (org, user)
+        for org in everywhere
+        for name, user in find_users(org).items()
+        if name in org.own.list_users(org.organization)
+    }
+    for name in names:
+        matches = [full_name for full_name, (_, user) in users.items() if name in (full_name, user.name)]
+        if len(matches) != 1:
+            raise BevelError(
+                Code.USAGE,
+                f"bevel-tui has enrolled {'more than one' if matches else 'no'} user {name!r} for your organizations.",
+                remedy=f"Use one of: {', '.join(matches or users)}."
+                if users
+                else "Only the preset's users can get new keys.",
+            )
+        org, user = users[matches[0]]
+        if user not in org.due:
+            org.due += (user,)
+
+
+def _decide_organization(
+    network: Network, organization: Organization, running: Running, wanted: RenewalScope
+) -> OrganizationCertificates:
+    org = read_organization(network, organization, running)
+    if not org.known.all:
+        message = f"Namespace {org.namespace} in cluster {organization.cluster} contains no certificates: {organization.name} is not deployed there."
+        raise BevelError(Code.USAGE, message, remedy="Deploy the network first: bevel-tui deploy --preset FILE")
+    _read_annotations(org, running.namespace(organization.cluster, org.namespace).secrets, running.time)
+    if not wanted.new_keys:
+        _decide_due_certificates(org, wanted, _find_barred_users(org, running), running.time)
+    return org
+
+
+def _find_barred_users(org: OrganizationCertificates, running: Running) -> dict[str, str]:
+    """The users whose keys must not get another certificate, each with the reason."""
+    deploy = f"bevel-tui deploy {org.network.name}"
+    reasons = {
+        name: f"it is not in the preset; revoke it: {deploy} --allow-destructive {USER}{org.organization.name}/{name}"
+        for name in find_users(org).keys() - org.own.list_users(org.organization).keys()
+    }
+    return reasons | dict.fromkeys(list_unfinished(org, find_record(org, running)), f"finish its revocation: {deploy}")
+
+
+def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Mapping[str, Any]], now: float) -> None:
+    annotations = next(
+        (get_annotations(secret) for secret in secrets if secret["metadata"]["name"] == org.own.CA_SECRET),
+        {},
+    )
+    if CA_PERIOD in annotations:
+        org.ca_period = timedelta(seconds=float(annotations[CA_PERIOD]))
+    if UNFINISHED in annotations:
+        org.ca_renewed = datetime.fromtimestamp(now, UTC) - datetime.fromisoformat(annotations[UNFINISHED]) < _RECENT
+
+
+def _decide_due_certificates(
+    org: OrganizationCertificates, wanted: RenewalScope, barred: Mapping[str, str], current_time: float
+) -> None:
+    """Decide which certificates are due. No certificate outlives its CA, so the CA is renewed too if its remaining
+    lifetime is short."""
+    identities = org.known
+    org.left = tuple((one, barred[one.name]) for one in identities.all if one.name in barred and one.state != REVOKED)
+    renewable = [identity for identity in identities.all if identity.name not in barred]
+    due_identities = [
+        identity
+        for identity in renewable
+        if identity.cut_off or identity.outdated or identity.ends - current_time < wanted.within
+    ]
+    if identities.ca:
+        left = read_expiry(identities.ca) - current_time
+        needed = left < wanted.within or (bool(due_identities) and left < _CA_LASTS)
+        org.ca_due = identities.ca_before is not None or ((wanted.authorities or needed) and not org.ca_renewed)
+    identities_to_renew = renewable if org.ca_due else due_identities
+    expired_administrators = [
+        identity
+        for identity in identities_to_renew
+        if identity.role == "administrator" and not identity.cut_off and identity.held[0].ends < current_time
+    ]
+    if org.own.stands_in_ledger(org.organization):
+        org.left += tuple((identity, _EXPIRED) for identity in expired_administrators)
+    org.due = tuple(
+        identity for identity in identities_to_renew if identity not in [unrenewable for unrenewable, _ in org.left]
+    )

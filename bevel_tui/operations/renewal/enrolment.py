@@ -1,0 +1,109 @@
+"""Get new certificates for existing keys from an organization's CA."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import UTC, datetime, timedelta
+
+from bevel_tui.clusters.jobs import name_job
+from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
+from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
+from bevel_tui.operations.renewal.signatures import find_job_settings, sign_with_ca
+from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    EnrolledIdentity,
+    Enrolment,
+    HeldCertificate,
+    RenewalResults,
+    RenewedNode,
+    find_refusal,
+    parse_certificate,
+)
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import network_labels
+
+#: the lifetime of certificates that the CA itself issues to nodes and persons
+_YEAR = timedelta(days=365)
+
+
+async def enrol_identities(
+    org: OrganizationRenewal, identities: Sequence[EnrolledIdentity], *, may_sign: bool = True
+) -> None:
+    """Get new certificates and keep them in `org.new`. Raises BevelError. No Secret is changed.
+
+    `may_sign`: the certificate of an identity that the CA does not know is extended without it.
+    """
+    due_entries = [(identity, entry) for identity in identities for entry in identity.held if entry.before is None]
+    if not due_entries:
+        return
+    if not org.known.ca:
+        raise renewal_error(f"Namespace {org.namespace} has no CA certificate (Secret {org.own.CA_SECRET}).")
+    tasks = [
+        Enrolment(
+            number,
+            identity.enrolment,
+            entry.profile,
+            entry.secret,
+            entry.certificate,
+            entry.key,
+            read_dns_names(entry.pem),
+        )
+        for number, (identity, entry) in enumerate(due_entries)
+    ]
+    answers = await run_renewal_job(org, tasks)
+    unknown = [number for number, message in answers.refusals.items() if may_sign and org.own.UNKNOWN in message]
+    issued = await _sign_certificates(org, [due_entries[number][1] for number in unknown]) if unknown else []
+    certificates = {**answers.certificates, **dict(zip(unknown, issued, strict=True))}
+    problems = []
+    for number, (identity, entry) in enumerate(due_entries):
+        pem = certificates.get(number)
+        ca_answer = answers.refusals.get(number, "no response")
+        reason = ca_answer if pem is None else find_refusal(entry, pem, identity.enrolment, org.known.ca)
+        if pem is None or reason is not None:
+            problems.append(f"{entry.secret}, {entry.certificate}: {reason}")
+        else:
+            org.new[entry.secret, entry.certificate] = pem
+    if problems:
+        message = f"The CA for {org.organization.name} did not issue new certificates."
+        message += " Nothing was changed." if may_sign else " The old ones are revoked."
+        raise BevelError(Code.STEP_FAILED, message, details=tuple(problems))
+
+
+async def _sign_certificates(org: OrganizationRenewal, entries: Sequence[HeldCertificate]) -> list[bytes]:
+    """Sign certificates directly with the CA's key, for identities that the CA does not know because its database was
+    lost."""
+    current_time, ca_ends = (
+        datetime.now(UTC).replace(microsecond=0),
+        parse_certificate(org.known.ca).not_valid_after_utc,
+    )
+    ends, begins = min(current_time + _YEAR, ca_ends), current_time - timedelta(minutes=5)
+    return await sign_with_ca(
+        org, [LongerCertificate(entry.pem, ends, begins=begins, issuer=org.known.ca) for entry in entries]
+    )
+
+
+async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | RenewedNode]) -> RenewalResults:
+    """Run the Job that enrols identities and queries nodes. Raises BevelError."""
+    image, pod = await find_job_settings(org)
+    host = _ca_host(org.known.ca) if any(isinstance(task, Enrolment) for task in tasks) else ""
+    job = org.own.job(
+        name_job(RENEWAL), org.namespace, network_labels(org.network.name), image, tasks, ca_host=host, pod=pod
+    )
+    return org.own.read(await read_job_result(org.access, org.network, job))
+
+
+def read_dns_names(pem: bytes) -> tuple[str, ...]:
+    """The DNS names in a certificate."""
+    from cryptography import x509
+
+    try:
+        names = parse_certificate(pem).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except x509.ExtensionNotFound:
+        return ()
+    return tuple(names.get_values_for_type(x509.DNSName))
+
+
+def _ca_host(pem: bytes) -> str:
+    """A host name for which the CA's certificate is valid."""
+    return next((name.replace("*", "ca") for name in read_dns_names(pem)), "ca")

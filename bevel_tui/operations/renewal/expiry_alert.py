@@ -1,0 +1,68 @@
+"""The alert for the first of an organization's certificates to expire.
+
+No node has a metric for it, so the rule contains the date. A plan cannot know that date, and `renew` runs no Helm. So the
+rule is an object of its own, which the cluster deletes together with the organization's other rules.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.kube.client import ApiError, ref_of
+from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.network.model import Network
+from bevel_tui.operations.renewal.decide.organization_certificates import OrganizationCertificates, read_expiry
+from bevel_tui.operations.renewal.decide.user_states import find_users
+from bevel_tui.operations.renewal.organization_state import read_own_organizations
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
+from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
+from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, OPERATOR
+from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import Object, get_labels, get_spec
+from bevel_tui.records.steps import ObjectRef
+
+_KIND, _NAME = "PrometheusRule", "ledger-certificates"
+
+
+async def update_expiry_alerts(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
+    """Write the rules that are missing or outdated, where the Prometheus operator is. Raises BevelError and ApiError."""
+    if network.monitoring is None:
+        return
+    for org in await read_own_organizations(network, clusters):
+        labels = {**network_labels(network.name), **network.monitoring.labels}
+        # an account that may only renew leaves the rule to the next deployment
+        try:
+            if change := await evaluate_in(org.access, partial(_decide_rule, org, labels)):
+                await _write_rule(org.access, *change)
+        except (Forbidden, UnknownKind):
+            continue
+        except ApiError as error:
+            if error.status != 403:
+                raise
+
+
+async def _write_rule(access: ConnectedCluster, rule: Object, exists: bool) -> None:
+    await (access.client.patch(ref_of(rule), rule) if exists else create_missing(access.client, rule))
+
+
+def _decide_rule(
+    org: OrganizationCertificates, labels: Mapping[str, str], running: Running
+) -> tuple[Object, bool] | None:
+    """The rule to write, and whether an outdated one exists."""
+    owner = running.get(org.organization.cluster, ObjectRef(OPERATOR, _KIND, NAME, org.namespace))
+    if owner is None:
+        return None
+    removed_users = find_users(org).keys() - org.own.list_users(org.organization).keys()
+    ends = min(read_expiry(org.known.ca), *(one.ends for one in org.known.all if one.name not in removed_users))
+    spec = {"groups": [{"name": _NAME, "rules": build_expiry_rules(org.network.name, org.organization.name, ends)}]}
+    labels = {**labels, "app.kubernetes.io/name": NAME}
+    owners = [{"apiVersion": OPERATOR, "kind": _KIND, "name": NAME, "uid": owner["metadata"]["uid"]}]
+    metadata = {"name": _NAME, "namespace": org.namespace, "labels": labels, "ownerReferences": owners}
+    rule = {"apiVersion": OPERATOR, "kind": _KIND, "metadata": metadata, "spec": spec}
+    present = running.get(org.organization.cluster, ref_of(rule))
+    if present is not None and get_spec(present) == spec and labels.items() <= get_labels(present).items():
+        return None
+    return rule, present is not None

@@ -1,0 +1,106 @@
+"""Replace the nodes whose certificates are due, as the rule for stopping a node (`network.stop_rule`) permits."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Sequence
+from contextlib import aclosing
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.operation import StopSignal
+from bevel_tui.network.stop_rule import list_stoppable_nodes
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
+from bevel_tui.operations.renewal.replace_nodes import replace_node, require_working_orderers
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
+from bevel_tui.reachability.joined_streams import join_streams
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.renewal import Renewal
+from bevel_tui.records.steps import Step
+
+#: a node with its organization. It has no LedgerNode if no service depends on it
+DueNode = tuple[OrganizationRenewal, EnrolledIdentity, LedgerNode | None]
+
+
+async def replace_due_nodes(
+    organizations: Sequence[OrganizationRenewal], steps: Sequence[Step], stop_signal: StopSignal
+) -> AsyncGenerator[Renewal, None]:
+    """Replace the due nodes of this operator's organizations. Raises the first BevelError.
+
+    Nodes that are down go first and together, because expired certificates may be the cause. One that stays down does
+    not hold the others back.
+    """
+    due = [(org, identity) for org in organizations for identity in org.due if identity.role in {"orderer", "peer"}]
+    if not due:
+        return
+    network = organizations[0].network
+    stops = NodeStops(network, steps, {org.access.name: org.access for org in organizations})
+    nodes = {(node.organization, node.release): node for node in list_stoppable_nodes(network) if node.managed}
+    due_nodes: list[DueNode] = [(org, one, nodes.get((org.organization.name, one.name))) for org, one in due]
+    _, down = await stops.plan_lanes(list(nodes.values()))
+    for org in organizations:
+        org.down = {node.release for node in down if node.organization == org.organization.name}
+    errors: list[BevelError] = []
+    try:
+        async with aclosing(
+            replace_lanes([[one] for one in due_nodes if one[2] in down], stops, stop_signal)
+        ) as reports:
+            async for report in reports:
+                yield report
+    except BevelError as error:
+        errors.append(error)
+    waiting = [one for one in due_nodes if one[2] not in down]
+    with_orderers = {org.organization.name: org for org, identity, _ in waiting if identity.role == "orderer"}
+    await gather_all(map(require_working_orderers, with_orderers.values()))
+    by_node = {one[2]: one for one in waiting if one[2] is not None}
+    ledger_lanes, _ = await stops.plan_lanes(list(by_node))
+    lanes = [*([by_node[node] for node in lane] for lane in ledger_lanes), [one for one in waiting if one[2] is None]]
+    async with aclosing(replace_lanes(lanes, stops, stop_signal)) as reports:
+        async for report in reports:
+            yield report
+    if errors:
+        raise errors[0]
+
+
+async def replace_lanes(
+    lanes: Sequence[Sequence[DueNode]], stops: NodeStops, stop_signal: StopSignal
+) -> AsyncGenerator[Renewal, None]:
+    """Replace the nodes of all lanes. After an error, the other lanes end with the node that they are replacing. Raises
+    the first error (BevelError)."""
+    errors: list[BevelError] = []
+
+    async def replace_lane(lane: Sequence[DueNode]) -> AsyncGenerator[Renewal, None]:
+        waiting = list(lane)
+        try:
+            while waiting and not errors:
+                stop_signal.check()
+                # a restart can change the leaders, and the check after each node has asked for them
+                due_node = min(waiting, key=lambda one: (not one[1].cut_off, one[0].leads.get(one[1].name, 0)))
+                waiting.remove(due_node)
+                async for report in _replace_in_turn(due_node, stops, stop_signal):
+                    yield report
+        except BevelError as error:
+            errors.append(error)
+
+    async with aclosing(join_streams(map(replace_lane, lanes))) as reports:
+        async for report in reports:
+            yield report
+    if errors:
+        raise errors[0]
+
+
+async def _replace_in_turn(
+    due_node: DueNode, stops: NodeStops, stop_signal: StopSignal
+) -> AsyncGenerator[Renewal, None]:
+    org, identity, node = due_node
+    remarks = []
+    if node is not None:
+        async for stop_report in stops.wait_for_turn(node, stop_signal.check):
+            if stop_report.kind == "waits":
+                yield org.report("due", identity, stop_report.text)
+            else:
+                remarks.append(stop_report.text)
+    async for report in replace_node(org, identity, " ".join(remarks)):
+        yield report
+    if node is not None:
+        stops.note_return(node.id)

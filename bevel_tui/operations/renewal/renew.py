@@ -1,0 +1,171 @@
+"""Renew the certificates of an organization's CA, administrators, users and nodes. Their keys stay the same.
+
+The CA is renewed first, because no certificate outlives it. Nodes follow in lanes (`node_replacements`): the next node of a lane
+is replaced when the last one shows its new certificate and takes part in the ledger again.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from contextlib import aclosing, asynccontextmanager
+from functools import partial
+
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.operation import Operation, StopSignal
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.network.model import Network
+from bevel_tui.operations.renewal import self_signed
+from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
+from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.operations.renewal.enrolment import enrol_identities
+from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
+from bevel_tui.operations.renewal.node_replacements import replace_due_nodes
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
+from bevel_tui.operations.renewal.renew_ca import mark_run_finished, renew_authority
+from bevel_tui.operations.renewal.renew_in_ledger import change_ledger_configuration
+from bevel_tui.operations.renewal.revocation import remember_serials, revoke
+from bevel_tui.operations.renewal.revocation_record import read_record
+from bevel_tui.operations.renewal.secret_data import (
+    remove_old_certificates,
+    restore_old_certificates,
+    tell_nodes_of_administrator,
+    write_new_certificates,
+)
+from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange, EnrolledIdentity
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.renewal import Renewal
+
+
+async def find_due_renewals(
+    network: Network, wanted: RenewalScope, kubeconfig: str | None = None
+) -> tuple[Renewal, ...]:
+    """The renewals that `renew` would make in this operator's organizations. Changes nothing. Raises BevelError."""
+    if not _has_certificates(network, wanted):
+        return ()
+    async with _connect_own_clusters(network, kubeconfig) as clusters:
+        return tuple(
+            (await Operation(network, clusters).decide(partial(list_due_renewals, scope=wanted))).list_reports()
+        )
+
+
+async def renew(
+    network: Network, wanted: RenewalScope, kubeconfig: str | None = None, cancel: Cancellation | None = None
+) -> AsyncGenerator[Renewal, None]:
+    """Renew the certificates that `find_due_renewals` lists. Renewals that an earlier run began are finished first.
+
+    Raises BevelError (step-failed) if a node does not work with its new certificates. Its old ones are restored then.
+    """
+    if not _has_certificates(network, wanted):
+        return
+    stop_signal = StopSignal(cancel)
+    async with (
+        _connect_own_clusters(network, kubeconfig) as clusters,
+        Operation(network, clusters).hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal,
+    ):
+        for line in proposal.list_reports():
+            yield line
+        if proposal.organizations:
+            execution = _renew_with_cas(proposal, clusters, stop_signal, wanted)
+        else:
+            execution = self_signed.renew(proposal, clusters, stop_signal)
+        async with aclosing(execution) as reports:
+            async for line in reports:
+                yield line
+
+
+@asynccontextmanager
+async def _connect_own_clusters(network: Network, kubeconfig: str | None) -> AsyncIterator[dict[str, ConnectedCluster]]:
+    clusters = await connect_all(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
+    try:
+        yield clusters
+    finally:
+        await close_connections(clusters.values())
+
+
+async def _renew_with_cas(
+    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
+) -> AsyncGenerator[Renewal, None]:
+    everywhere = [OrganizationRenewal.begin(org, clusters) for org in proposal.organizations]
+    if wanted.new_keys:
+        for org in everywhere:
+            stop_signal.check()
+            for line in await _replace_due_keys(org):
+                yield line
+    for org in everywhere:
+        if org.ca_due:
+            stop_signal.check()
+            async for line in _renew_expired_admins(org):
+                yield line
+            async for line in renew_authority(org, everywhere):
+                yield line
+    working = [org for org in everywhere if org.due]
+    await gather_all(enrol_identities(org, org.due) for org in working)
+    for org in working:
+        for identity in org.due:
+            if identity.role in {"administrator", "user"}:
+                stop_signal.check()
+                yield await _renew_person(org, identity)
+        await tell_nodes_of_administrator(org)
+    async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
+        async for line in reports:
+            yield line
+    for org in () if wanted.new_keys else everywhere:
+        await mark_run_finished(org)
+    await update_expiry_alerts(proposal.network, clusters)
+
+
+def _has_certificates(network: Network, wanted: RenewalScope) -> bool:
+    """Raises BevelError if new keys are wanted for a platform without users."""
+    record = platform(network.platform.type)
+    if wanted.new_keys and record.renewal() is None:
+        raise BevelError(Code.USAGE, f"A network of {record.title} has no users whose keys bevel-tui can replace.")
+    return record.certificates() is not None
+
+
+async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
+    """Give the due users new keys. None is due afterwards."""
+    if org.due:
+        await revoke(org, await read_record(org), [user.name for user in org.due])
+    users, org.due = org.due, ()
+    return [
+        org.report("renewed", user, "it has new keys, and all its earlier certificates are revoked") for user in users
+    ]
+
+
+async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
+    """Renew expired administrators with the old CA certificate, because they must sign the change of the CA."""
+    expired = [
+        administrator
+        for administrator in org.known.of("administrator")
+        if administrator.ends < time.time() and not administrator.cut_off
+    ]
+    if expired:
+        await enrol_identities(org, expired)
+        for administrator in expired:
+            yield await _renew_person(org, administrator)
+        org.new.clear()
+
+
+async def _renew_person(org: OrganizationRenewal, identity: EnrolledIdentity) -> Renewal:
+    """Renew an administrator or a user. If the ledger identifies administrators by their certificates, it accepts the
+    old and the new one until the Secret contains the new one."""
+    entries = [entry for entry in identity.held if not entry.profile]
+    by_certificate = identity.role == "administrator" and org.own.stands_in_ledger(org.organization)
+    if identity.role == "user":
+        await remember_serials(org, identity)
+    await write_new_certificates(org, identity)
+    for entry in entries if by_certificate else ():
+        new = org.new.get((entry.secret, entry.certificate), entry.pem)
+        old = entry.before or entry.pem
+        try:
+            await change_ledger_configuration(org, CertificateChange("add", new=new, signed_before=True))
+        except BevelError:
+            await restore_old_certificates(org, identity)
+            raise
+        await change_ledger_configuration(org, CertificateChange("remove", old=old))
+    await remove_old_certificates(org, identity)
+    return org.report("renewed", identity)

@@ -1,0 +1,135 @@
+"""Renew certificates that no CA issues: those of gateways, services and Corda's database.
+
+The keys in their Secrets stay the same and sign the new certificates. Vault and all copies follow. Then the pods that
+read them at their start are replaced, one at a time.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import AsyncGenerator, Mapping
+from contextlib import aclosing
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.jobs import name_job
+from bevel_tui.clusters.operation import StopSignal, evaluate_in
+from bevel_tui.network.model import Network
+from bevel_tui.operations.renewal.certificate_readers import replace_readers
+from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret
+from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
+from bevel_tui.operations.renewal.decide.organization_certificates import renewal_error
+from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
+from bevel_tui.operations.renewal.secret_data import encode_certificate, patch_secret
+from bevel_tui.operations.renewal.signatures import sign_certificates
+from bevel_tui.operations.renewal.vault import replace_in_vault
+from bevel_tui.platforms.common.renewal import wait_for_certificate_job
+from bevel_tui.platforms.common.renewal.certificates import with_certificate
+from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, parse_certificate, subject_values
+from bevel_tui.records.labels import network_labels
+from bevel_tui.records.renewal import Renewal
+
+#: the longest common name [RFC 5280, ub-common-name]
+_NAME = 64
+
+
+async def renew(
+    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal
+) -> AsyncGenerator[Renewal, None]:
+    """Renew the proposal's Secrets. The caller holds the Leases. Raises BevelError."""
+    renewed_secrets = []
+    for tls_secret in proposal.secrets:
+        stop_signal.check()
+        renewed_secrets.append(await _write_new_certificate(clusters[tls_secret.cluster], proposal.network, tls_secret))
+        yield renewed_secrets[-1].report("enrolled")
+    async with aclosing(replace_readers(proposal, clusters, renewed_secrets, stop_signal)) as reports:
+        async for line in reports:
+            yield line
+    for tls_secret in renewed_secrets:
+        access = clusters[tls_secret.cluster]
+        await _check_shown_certificate(access, proposal.network, tls_secret)
+        await patch_secret(access, tls_secret.ref, {key + BEFORE: None for key in tls_secret.before})
+        yield tls_secret.report("renewed")
+
+
+async def _write_new_certificate(
+    access: ConnectedCluster, network: Network, tls_secret: CertificateSecret
+) -> CertificateSecret:
+    """Write a new certificate into the Secret, unless an earlier run has done it, and then into Vault. Raises
+    BevelError."""
+    if not tls_secret.before:
+        new = (await _sign_longer_certificate(access, network, tls_secret)).strip()
+        secret = await evaluate_in(access, lambda running: running.get(access.name, tls_secret.ref))
+        data = (secret or {}).get("data") or {}  # an entry can contain the private key beside the certificate
+        values = {key: base64.b64decode(data[key]) for key in tls_secret.own.places if key in data}
+        changes = {key: encode_certificate(with_certificate(value, new)) for key, value in values.items()}
+        old_entries = {key + BEFORE: encode_certificate(pem) for key, pem in tls_secret.now.items()}
+        await patch_secret(access, tls_secret.ref, changes | old_entries)
+        tls_secret = replace(tls_secret, now=dict.fromkeys(tls_secret.now, new), before=tls_secret.now)
+    if network.vault is not None:  # after the Secret, because the next run finds there what it has to replace in Vault
+        await replace_in_vault(
+            access,
+            network,
+            str(tls_secret.ref.namespace),
+            tls_secret.own.vault,
+            dict(tls_secret.replaced).items(),
+        )
+    return tls_secret
+
+
+async def _sign_longer_certificate(access: ConnectedCluster, network: Network, tls_secret: CertificateSecret) -> bytes:
+    current_time = datetime.now(UTC).replace(microsecond=0)
+    begins = current_time - timedelta(minutes=5)  # clocks differ
+    longer_certificate = LongerCertificate(
+        tls_secret.pem,
+        begins + lifetime(tls_secret.pem),
+        begins=begins,
+        common_name=_make_common_name(tls_secret.pem, current_time) if tls_secret.own.remembered else None,
+        names=tls_secret.lacks,
+    )
+    whose = f"in Secret {tls_secret.ref.namespace}/{tls_secret.ref.name}"
+    return (
+        await sign_certificates(
+            access,
+            network,
+            tls_secret.ref,
+            [longer_certificate],
+            key=tls_secret.own.key,
+            image=network.probe_image,
+            pod={},
+            whose=whose,
+        )
+    )[0]
+
+
+def _make_common_name(pem: bytes, current_time: datetime) -> str:
+    """A common name that no earlier certificate of this server had."""
+    day = f".{current_time:%Y%m%d%H%M}"
+    first = next(iter(subject_values(parse_certificate(pem), "CN")), "")
+    prefix, _, last = first.rpartition(".")
+    host = prefix if last.isdecimal() and len(last) == len(day) - 1 else first
+    return host[: _NAME - len(day)] + day
+
+
+async def _check_shown_certificate(access: ConnectedCluster, network: Network, tls_secret: CertificateSecret) -> None:
+    """Check that the server shows its new certificate, if it can be asked. Raises BevelError."""
+    from cryptography.hazmat.primitives import hashes
+
+    if tls_secret.own.shown_at is None:
+        return
+    job = wait_for_certificate_job.job(
+        name_job(RENEWAL),
+        str(tls_secret.ref.namespace),
+        network_labels(network.name),
+        network.probe_image,
+        server=tls_secret.own.shown_at,
+        fingerprint=parse_certificate(tls_secret.pem).fingerprint(hashes.SHA256()).hex(),
+        pod={},
+    )
+    reason = wait_for_certificate_job.read_refusal(await read_job_result(access, network, job))
+    if reason is not None:
+        raise renewal_error(
+            f"{tls_secret.own.shown_at} in namespace {tls_secret.ref.namespace} does not work with its new certificate: {reason}"
+        )

@@ -1,0 +1,78 @@
+"""Sign certificates with keys that stay in their Secrets."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.jobs import name_job
+from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.network.model import Network
+from bevel_tui.operations.renewal.decide.organization_certificates import find_preparing_container, renewal_error
+from bevel_tui.operations.renewal.job_results import RENEWAL, read_job_result
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
+from bevel_tui.platforms.common.renewal import signing_job
+from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
+from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import Object
+from bevel_tui.records.steps import ObjectRef
+
+
+async def sign_certificates(
+    access: ConnectedCluster,
+    network: Network,
+    secret: ObjectRef,
+    wanted: Sequence[LongerCertificate | RevocationList],
+    *,
+    key: str = "tls.key",
+    image: str,
+    pod: Object,
+    whose: str,
+) -> list[bytes]:
+    """Sign with the private key in the entry `key` of `secret`, and return the certificates (PEM) in the order of `wanted`.
+
+    `image` and `pod` are those of the signing Job. `whose` describes the key in errors. Raises BevelError.
+    """
+    to_sign = [
+        signing_job.SigningRequest(secret.name, key, certificate.to_sign, certificate.digest) for certificate in wanted
+    ]
+    job = signing_job.job(name_job(RENEWAL), str(secret.namespace), network_labels(network.name), image, to_sign, pod)
+    signatures, refusals = signing_job.read(await read_job_result(access, network, job))
+    try:
+        return [certificate.signed(signatures[number]) for number, certificate in enumerate(wanted)]
+    except (KeyError, ValueError) as error:
+        reason = next(iter(refusals.values()), str(error))
+        raise renewal_error(f"Could not sign with the key {whose}: {reason}") from None
+
+
+async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertificate | RevocationList]) -> list[bytes]:
+    """The certificates (PEM), signed with the key of the organization's CA, in the order of `wanted`. Raises
+    BevelError."""
+    image, pod = await find_job_settings(org)
+    secret = ObjectRef("v1", "Secret", org.own.CA_SECRET, org.namespace)
+    whose = f"of the {org.organization.name} CA"
+    return await sign_certificates(org.access, org.network, secret, wanted, image=image, pod=pod, whose=whose)
+
+
+async def find_job_settings(org: OrganizationRenewal) -> tuple[str, dict[str, Any]]:
+    """An image with openssl, and the nodes' settings for scheduling and pulls. Raises BevelError.
+
+    It is that of the nodes' init container, unless the platform has one for bevel-tui's pods.
+    """
+    container, spec = await read_preparing_container(org)
+    has_own_image = org.network.platform.choose_probe_image(org.network) is not None
+    return org.network.probe_image if has_own_image else str(container["image"]), select_scheduling(spec)
+
+
+def select_scheduling(spec: Object, *more: str) -> dict[str, Any]:
+    """The parts of a pod's spec that decide about scheduling and pulls, and those named in `more`."""
+    setting_names = ("imagePullSecrets", "nodeSelector", "tolerations", "affinity", *more)
+    return {key: spec[key] for key in setting_names if spec.get(key)}
+
+
+async def read_preparing_container(org: OrganizationRenewal) -> tuple[Object, Object]:
+    """`find_preparing_container` for the nodes as they are now. Raises BevelError."""
+    return await evaluate_in(org.access, partial(find_preparing_container, org))

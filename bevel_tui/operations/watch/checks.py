@@ -1,0 +1,282 @@
+"""Repeated reachability checks for a watch, and the state of the ledgers that they show: heights, peers, genesis.
+
+Every cluster that responds is checked. A cluster that does not respond does not block the others.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+import time
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Protocol
+
+from bevel_tui.clusters.connect_clusters import simulation_of
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.node_answers import NodeAnswers, ask_nodes
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.partitions import count_missing_blocks
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
+from bevel_tui.operations.deploy.probe.reachability import LiveReach
+from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.watch.check_answers import CheckAnswers
+from bevel_tui.operations.watch.planned_objects import read_past
+from bevel_tui.plan.build import build
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.snapshot import LedgerFigures, Snapshot
+from bevel_tui.records.steps import AddressStep, CheckStep, Endpoint
+
+if TYPE_CHECKING:
+    from bevel_tui.operations.watch.watch_one_cluster import Feed
+
+
+#: seconds between two questions to the nodes. A round of checks is too slow to show a partition within a minute
+_ASK_AGAIN = 10.0
+#: format of evidence from a probe without separate facts (`platforms.ethereum.probes`)
+_BLOCK = re.compile(r"eth_blockNumber (\d+)")
+_PEERS = re.compile(r"net_peerCount (\d+)")
+
+
+def read_ledger_figures(
+    network: str, endpoints: Iterable[Endpoint], results: Iterable[CheckResult]
+) -> tuple[LedgerFigures, ...]:
+    """Return one entry for each endpoint whose ledger reported its state."""
+    results = tuple(results)
+    ledger_figures = []
+    for endpoint in endpoints:
+        facts: dict[str, str] = {}
+        for result in results:
+            if result.cluster == endpoint.cluster and _host_of(result.target) == endpoint.host:
+                facts |= result.facts
+                match = next((m for line in result.evidence if (m := _BLOCK.search(line))), None)
+                if match:
+                    facts.setdefault("height", match[1])
+                match = next((m for line in result.evidence if (m := _PEERS.search(line))), None)
+                if match:
+                    facts.setdefault("peers", match[1])
+        height, peers = (
+            _read_number(facts, "height", "block", "block-number"),
+            _read_number(facts, "peers", "peer-count"),
+        )
+        genesis = facts.get("genesis") or facts.get("genesis-hash")
+        if height is not None or peers is not None or genesis:
+            ledger_figures.append(
+                LedgerFigures(
+                    endpoint.cluster, endpoint.organization, endpoint.release, height, peers, genesis, network
+                )
+            )
+    return tuple(ledger_figures)
+
+
+def _host_of(target: str) -> str:
+    """Return the host in the target of a check: a URL, ``host:port`` or a host."""
+    address = target.partition("://")[2] or target
+    return address.partition("/")[0].partition(":")[0]
+
+
+def _read_number(facts: dict[str, str], *names: str) -> int | None:
+    for name in names:
+        value = facts.get(name, "")
+        if value.isdigit():
+            return int(value)
+    return None
+
+
+class Watched(Protocol):
+    """The clusters that are checked, and the place for the results."""
+
+    checks: CheckAnswers
+    ledgers: dict[str, tuple[LedgerFigures, ...]]
+    nodes: dict[str, NodeAnswers]
+
+    @property
+    def kubeconfig(self) -> str | None:
+        """The kubeconfig of all clusters without one of their own."""
+
+    def running_networks(self) -> tuple[Network, ...]:
+        """Return the networks that are known now, without the stopped ones."""
+
+    def founding(self, network: str) -> Mapping[str, str] | None:
+        """Return the recorded state of a network, or None if no cluster has it."""
+
+    def names(self, network: str) -> dict[str, str]:
+        """Return the names of a network's clusters in the snapshot, by their names in the network."""
+
+    def cluster_of(self, network: str, cluster: str) -> Feed | None:
+        """Return the observed cluster that a network calls `cluster`, or None."""
+
+    def now(self) -> Snapshot:
+        """Return the current snapshot of all clusters."""
+
+    def touch(self) -> None:
+        """Report a change outside the clusters."""
+
+    async def settled(self, within: float) -> bool:
+        """Wait until all clusters are read, or for `within` seconds."""
+
+    async def investigate(self, within: float) -> None:
+        """Read more about the problems of the clusters."""
+
+
+async def probe_for_ever(watching: Watched, every: float) -> None:
+    """Check all networks in parallel, in rounds with a pause of `every` seconds."""
+    await watching.settled(5.0)
+    while True:
+        await asyncio.gather(*(probe_once(watching, network) for network in watching.running_networks()))
+        await watching.investigate(every)
+        await asyncio.sleep(every)
+
+
+async def ask_nodes_for_ever(watching: Watched) -> None:
+    """Ask all nodes every few seconds."""
+    await watching.settled(5.0)
+    while True:
+        await asyncio.gather(*(ask_nodes_once(watching, network.name) for network in watching.now().networks))
+        await asyncio.sleep(_ASK_AGAIN)
+
+
+async def ask_nodes_once(watching: Watched, network: str) -> Health:
+    """Ask the nodes of a network, and return its health with their answers."""
+    snapshot = watching.now()
+    feeds = (watching.cluster_of(network, cluster) for cluster in watching.names(network))
+    clients = {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
+    facts = next(facts for facts in snapshot.networks if facts.name == network)
+    answers, figures = watching.nodes[network] = await ask_nodes(snapshot, facts, clients)
+    watching.touch()
+    return judge_health(replace(snapshot, checks=(), answers=answers, ledgers=figures), facts)
+
+
+async def examine_once(watching: Watched, network: Network) -> None:
+    """Ask the nodes and run the checks, without waiting for what the nodes have already told.
+
+    A program that hangs lets both wait for the same timeout.
+    """
+    asking = asyncio.ensure_future(ask_nodes_once(watching, network.name))
+    checking = None
+    try:
+        await asyncio.wait([asking], timeout=1.0)
+        is_quick = asking.done() and _has_current_nodes(asking.result())
+        checking = asyncio.ensure_future(probe_once(watching, network, is_quick=is_quick))
+        limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
+        # without a quorum no block will come, and the checks would wait for one
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout_at(limit if (await asking).culprits else None):
+                await checking
+    finally:
+        for task in filter(None, (asking, checking)):
+            task.cancel()
+            await asyncio.gather(task, return_exceptions=True)
+
+
+def _has_current_nodes(health: Health) -> bool:
+    """Whether every node has told its own state, and none is alone or lacks blocks."""
+    for state in health.nodes:
+        is_alone = any(figures.peers == 0 and not figures.channel for figures in state.figures)
+        if not (state.is_working and state.answers) or is_alone or count_missing_blocks(state, health.nodes) > 1:
+            return False
+    return health.answer == "yes" and not health.reason
+
+
+async def probe_once(watching: Watched, network: Network, *, is_quick: bool = False) -> None:
+    """Run all checks of a network's managed clusters once, and then the summary that shows whether the ledger works.
+
+    Clusters that do not respond are left out. `is_quick` omits the waits for new blocks, which the nodes' own answers replace.
+    """
+    try:
+        plan = build(network, read_past(network, watching.founding(network.name)))
+    except BevelError:
+        return
+    names = watching.names(network.name)
+    gateways = {step.cluster: step for step in plan.steps if isinstance(step, AddressStep)}
+    reach = LiveReach(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
+    rounds, start = CheckRounds((), platform(network.platform.type).checks().common), watching.checks.begin()
+
+    async def ask(step: CheckStep) -> None:
+        feed = watching.cluster_of(network.name, step.cluster)
+        if feed is None or feed.client is None or not step.managed:
+            return
+        results: dict[tuple[str, str], CheckResult] = {}
+        began = watching.checks.begin()
+        try:
+            located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
+            access = await _open_access(feed, step.cluster)
+            async for result in reach.check(
+                access, located_step, gateways.get(step.cluster), 0.0, settled=not is_quick
+            ):
+                results[result.id, result.target] = result
+                rounds.answered(result)
+            rounds.endpoints[step.cluster] = located_step.endpoints
+        except (ApiError, BevelError):
+            pass  # the diagnosis reports clusters that cannot be used
+        finally:  # a round that is cut short keeps its results
+            answers = tuple(results.values())
+            watching.checks.put(network.name, step.cluster, began, _rename_clusters(answers, names))
+        key = f"{network.name}/{step.cluster}"
+        ledger_figures = tuple(
+            replace(figures_of_node, cluster=names.get(figures_of_node.cluster, figures_of_node.cluster))
+            for figures_of_node in read_ledger_figures(network.name, step.endpoints, answers)
+        )
+        watching.ledgers[key] = _add_unchanged_time(ledger_figures, watching.ledgers.get(key, ()))
+        watching.touch()
+
+    await asyncio.gather(*(ask(step) for step in plan.steps if isinstance(step, CheckStep)))
+    if not rounds.endpoints:
+        return
+    compared = [result for cluster in sorted(rounds.endpoints) for result in reach.agreement(cluster, rounds)]
+    for result in compared:
+        rounds.told(result)
+    line = rounds.proof(min(rounds.endpoints), network.name)
+    if line is not None and line.status == "ok" and any(result.status == "failed" for result in rounds.results):
+        summary_text = f"{line.summary}; some nodes cannot be reached"
+        line = line.model_copy(update={"status": "warning", "summary": summary_text})
+    summary = (*compared, *([line] if line is not None else []))
+    watching.checks.put(network.name, "", start, _rename_clusters(summary, names))
+    watching.touch()
+
+
+def _rename_clusters(results: tuple[CheckResult, ...], names: Mapping[str, str]) -> tuple[CheckResult, ...]:
+    """Return the results with the snapshot's names of the clusters."""
+    if all(old == new for old, new in names.items()):
+        return results
+    return tuple(
+        result.model_copy(
+            update={
+                "cluster": names.get(result.cluster, result.cluster),
+                "vantage": names.get(result.vantage, result.vantage),
+            }
+        )
+        for result in results
+    )
+
+
+def _add_unchanged_time(
+    new_figures: tuple[LedgerFigures, ...], last_figures: tuple[LedgerFigures, ...], current_time: float | None = None
+) -> tuple[LedgerFigures, ...]:
+    """Return the figures with the number of seconds for which each height has been unchanged during the watch."""
+    moment = time.time() if current_time is None else current_time
+    last_by_node = {
+        (figures_of_node.cluster, figures_of_node.node): figures_of_node for figures_of_node in last_figures
+    }
+    result = []
+    for figures_of_node in new_figures:
+        old = last_by_node.get((figures_of_node.cluster, figures_of_node.node))
+        same = old is not None and old.height == figures_of_node.height and figures_of_node.height is not None
+        first = old.asked - old.since if same and old is not None else moment
+        result.append(replace(figures_of_node, asked=moment, since=moment - first))
+    return tuple(result)
+
+
+async def _open_access(feed: Feed, cluster: str) -> ConnectedCluster:
+    if feed.client is None:
+        raise ApiError(0, "Unreachable", "the connection to the cluster was lost")
+    kubeconfig = Path(feed.way.kubeconfig) if feed.way.kubeconfig else None
+    return ConnectedCluster(cluster, feed.context, kubeconfig, feed.client, await simulation_of(feed.client))

@@ -1,0 +1,89 @@
+"""Which observed cluster is which cluster of a network. Pure.
+
+A cluster is known by the uid of its namespace ``kube-system``. A context is only a way to it: each person names contexts
+as they like, several may lead to one cluster, and different kubeconfigs may use one name for different clusters.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import NamedTuple, Protocol, TypeVar
+
+from bevel_tui.records.snapshot import Access
+
+
+class ContextChoice(NamedTuple):
+    """A context of a kubeconfig. `kubeconfig` is an absolute path; None: the files of $KUBECONFIG."""
+
+    context: str
+    kubeconfig: str | None = None
+
+    @classmethod
+    def to(cls, context: str, kubeconfig: str | None) -> ContextChoice:
+        """Return the same way for the same file, whether it is named or the default."""
+        from bevel_tui.clusters.kube.contexts import kubeconfig_paths
+
+        if not kubeconfig:
+            return cls(context)
+        path = Path(kubeconfig).expanduser().absolute()
+        return cls(context) if kubeconfig_paths() == (path,) else cls(context, str(path))
+
+
+class ObservedCluster(Protocol):
+    """A way to a cluster, and what is known about the cluster.
+
+    `roles` are its names in the networks that have an inventory there. `limits` is the number of kinds that may not be
+    read.
+    """
+
+    way: ContextChoice
+    access: Access
+    roles: dict[str, str]
+    limits: int
+
+
+Seen = TypeVar("Seen", bound=ObservedCluster)
+
+
+def match_clusters(
+    network: str, ways: Mapping[str, ContextChoice], clusters: Sequence[Seen], *, certain: bool
+) -> dict[str, Seen]:
+    """Return the observed clusters of a network by their names in it.
+
+    `ways` are the contexts that the network's preset or inventory names. They are `certain` if the user wrote them. The
+    contexts of an inventory are those of the person who deployed it. Therefore, a cluster's own inventory decides, and
+    such a context counts only for a cluster without one.
+    """
+    by_way = {cluster.way: cluster for cluster in clusters}
+    if certain:
+        return {name: by_way[way] for name, way in ways.items() if way in by_way}
+    result: dict[str, Seen] = {}
+    for name, way in ways.items():
+        same = [cluster for cluster in clusters if cluster.roles.get(network) == name]
+        if same:
+            result[name] = min(
+                same, key=lambda cluster: (cluster.access.state != "ok", cluster.limits, cluster.way != way)
+            )
+    identities = {cluster.access.uid for cluster in result.values()} - {""}
+    for name, way in ways.items():
+        recorded = by_way.get(way)
+        if name in result or recorded is None or network in recorded.roles or recorded.access.uid in identities:
+            continue
+        result[name] = recorded
+    return result
+
+
+def snapshot_names(networks: Iterable[Mapping[str, Seen]], clusters: Sequence[Seen]) -> dict[ContextChoice, str]:
+    """Return a unique name for each way: the name in the first network that uses it, else its context."""
+    names: dict[ContextChoice, str] = {}
+    for roles in networks:
+        for name, cluster in roles.items():
+            if cluster.way not in names and name not in names.values():
+                names[cluster.way] = name
+    for cluster in clusters:
+        if cluster.way not in names:
+            context, used_names = cluster.way.context, set(names.values())
+            numbered = (f"{context}-{number}" for number in range(2, len(clusters) + 2))
+            names[cluster.way] = next(name for name in (context, *numbered) if name not in used_names)
+    return names

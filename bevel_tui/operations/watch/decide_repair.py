@@ -1,0 +1,102 @@
+"""Whether a confirmed repair may still be made. Pure.
+
+The user has confirmed what an earlier snapshot showed. Since then, the object may have been replaced, and the context may
+lead to another cluster. The uid of the object tells both.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
+from bevel_tui.network.model import Network
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.running import Question, Running, apply_to_each
+from bevel_tui.records.actions import Action
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.kubernetes.permit import Permit
+from bevel_tui.records.objects import Object, get_metadata, get_name, ref_of
+from bevel_tui.records.problem import Problem, ProblemError
+from bevel_tui.records.steps import ObjectRef
+
+
+@dataclass(frozen=True, slots=True)
+class RevisionObjects(Question[tuple[Object, ...]]):
+    """The objects in the Secret with a record of Helm."""
+
+    cluster: str
+    namespace: str
+    secret: str
+
+
+@dataclass(frozen=True, slots=True)
+class RepairProposal:
+    """`objects` are the pod or the Job, or the objects of the revision that Helm applies."""
+
+    objects: tuple[Object, ...]
+    permit: Permit = field(default_factory=Permit)
+    #: the revision that Helm applies again if the rollback fails
+    deployed_revision: int | None = None
+
+
+def decide_repair(action: Action, running: Running) -> RepairProposal:
+    """Decide a restart-pod, rerun-job, rollback or put-back. Raises ProblemError for a refusal, and BevelError."""
+    if action.kind in {"rollback", "put-back"}:
+        return _decide_rollback(action, running)
+    api_version, kind = ("v1", "Pod") if action.kind == "restart-pod" else ("batch/v1", "Job")
+    obj = running.get(action.cluster, ObjectRef(api_version, kind, action.name, action.namespace))
+    if obj is None:
+        raise ProblemError(
+            Problem(f"{kind} {action.name} no longer exists.", "Reinstall its release." if kind == "Job" else "")
+        )
+    _require_same_object(action, obj, f"{kind} {action.name}")
+    return RepairProposal((obj,))
+
+
+def _decide_rollback(action: Action, running: Running) -> RepairProposal:
+    namespace = running.namespace(action.cluster, action.namespace)
+    revisions = namespace.releases.get(action.name, ())
+    target = next((each for each in revisions if each.revision == action.revision), None)
+    if target is None:
+        raise ProblemError(Problem(f"Revision {action.revision} of release {action.name} no longer exists."))
+    newest = running.get(action.cluster, ObjectRef("v1", "Secret", revisions[-1].secret, namespace.name))
+    _require_same_object(action, newest or {}, f"The newest revision of release {action.name}")
+    earlier, present = apply_to_each(
+        lambda each: running.answer(RevisionObjects(action.cluster, namespace.name, each.secret)),
+        (target, revisions[-1]),
+    )
+    try:
+        permit = loss_gate.issue_permit([describe_helm_rollback(action.name, present, earlier)])
+    except BevelError as error:
+        raise ProblemError(Problem(" ".join((error.message, *error.details)), error.remedy)) from None
+    deployed = [each.revision for each in revisions if each.status == "deployed"]
+    return RepairProposal(earlier, permit, deployed[-1] if deployed else None)
+
+
+def _require_same_object(action: Action, obj: Object, name: str) -> None:
+    if action.uid is not None and get_metadata(obj).get("uid") != action.uid:
+        raise ProblemError(Problem(f"{name} is no longer the one that you saw. Nothing was changed."))
+
+
+def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Iterable[Object]) -> Effect:
+    """Return Helm's rollback of a release, whose only step is its name. The objects are those of the two revisions."""
+    kept_data = {ref_of(obj): obj.get("data") for obj in earlier if is_irreplaceable(obj)}
+    lost_objects = [
+        f"{obj['kind']} {get_name(obj)}"
+        for obj in present
+        if is_irreplaceable(obj) and (ref_of(obj) not in kept_data or kept_data[ref_of(obj)] != obj.get("data"))
+    ]
+    return Effect(action="roll-back", subject=f"release {release}", steps=(release,), users=tuple(lost_objects))
+
+
+def find_network(action: Action, running: Running) -> Network | None:
+    """The network of the action as its cluster stores it, with the contexts of the snapshot. None without an inventory."""
+    network = stored_records.find_applied_network(running.network, [running.records_in(action.cluster)])
+    if network is None:
+        return None
+    ways = {name: {"context": context, "kubeconfig": kubeconfig} for name, context, kubeconfig in action.clusters}
+    clusters = tuple(cluster.model_copy(update=ways.get(cluster.name)) for cluster in network.clusters)
+    return network.model_copy(update={"clusters": clusters})

@@ -1,0 +1,138 @@
+"""Execute a confirmed repair of one object, after observing and deciding again.
+
+A repair that restarts a working node of a ledger takes the network's Lease and passes the rule for stopping a node. The others
+take no Lease, because a deployment that holds it may be waiting for this very repair.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator
+from functools import partial
+from pathlib import Path
+
+from bevel_tui.clusters.connect_clusters import close_connections, connect_some
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.helm import driver
+from bevel_tui.clusters.helm.choose_driver import choose
+from bevel_tui.clusters.helm.guarded_driver import GuardedDriver
+from bevel_tui.clusters.jobs import replace_job
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.node_control import delete_pods
+from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.observe import Readers
+from bevel_tui.clusters.operation import Operation, evaluate_in
+from bevel_tui.operations.deploy.compare.changed_workloads import take_back_revision
+from bevel_tui.operations.deploy.install.immutable_fields import installed_objects
+from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
+from bevel_tui.operations.watch.watch_one_cluster import Connect
+from bevel_tui.plan.running.running import Forbidden
+from bevel_tui.records.actions import Action, ActionDone
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.problem import Problem, ProblemError
+from bevel_tui.records.steps import ObjectRef
+
+
+async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> ActionDone:
+    """Perform a restart-pod, rerun-job, rollback or put-back. Other actions are separate runs.
+
+    Raises BevelError if the cluster cannot be used, or is not the recorded one. Other refusals are in the result.
+    """
+    if action.objection:
+        return ActionDone(ok=False, message=f"{action.objection} To do it anyway, run: {action.command}")
+    if action.kind not in _EXECUTORS:
+        raise BevelError(Code.USAGE, f"{action.kind} is a run, not a change to a single object.")
+    own_kubeconfig = action.kubeconfig or kubeconfig
+    client = await connect(action.context, own_kubeconfig)
+    access = ConnectedCluster(action.cluster, action.context, Path(own_kubeconfig) if own_kubeconfig else None, client)
+    readers: Readers = {RevisionObjects: lambda asked: installed_objects(client, asked.namespace, asked.secret)}
+    try:
+        async with _take_turn(action, access, kubeconfig):
+            proposal = await evaluate_in(access, partial(decide_repair, action), readers=readers)
+            return await _EXECUTORS[action.kind](access, action, proposal)
+    except ProblemError as refusal:
+        return ActionDone(ok=False, message=f"{refusal.problem.cause} {refusal.problem.remedy}".rstrip())
+    except (ApiError, Forbidden) as error:
+        return ActionDone(ok=False, message=f"The cluster rejected the request: {error.message}")
+    finally:
+        await client.close()
+
+
+@contextlib.asynccontextmanager
+async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str | None) -> AsyncIterator[None]:
+    """Context in which the action's node may restart. Raises ProblemError if the ledger cannot spare it now."""
+    network = None
+    if action.node and action.network:
+        with contextlib.suppress(Forbidden):  # then only the snapshot has judged the restart
+            network = await evaluate_in(access, partial(find_network, action), action.network)
+    if network is None:
+        yield
+        return
+    clusters, _ = await connect_some(network, [name for name, _, _ in action.clusters], kubeconfig)
+    async with contextlib.AsyncExitStack() as stack:
+        stack.push_async_callback(close_connections, clusters.values())
+        operation = Operation(network, clusters)
+        try:
+            proposal = await stack.enter_async_context(operation.hold(lambda proposal: proposal))
+        except ApiError as error:
+            if error.status != 403:  # whoever may delete a pod needs no right to Leases for it
+                raise
+            proposal = await operation.decide(lambda proposal: proposal)
+        stops = NodeStops(proposal.network, proposal.plan.steps, clusters)
+        node = stops.find_node(action.node)
+        if node is not None and (objection := await stops.find_objection(node)) is not None:
+            cause = f"bevel-tui will not restart {node} now: {objection}."
+            raise ProblemError(Problem(cause, f"To do it anyway, run: {action.command}"))
+        yield
+
+
+async def _restart_pod(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
+    await delete_pods(access, proposal.objects)
+    return ActionDone(ok=True, message=f"Pod {action.name} was deleted; its controller will create a new one.")
+
+
+async def _rerun_job(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
+    try:
+        await replace_job(
+            access.client, ObjectRef("batch/v1", "Job", action.name, action.namespace), proposal.objects[0]
+        )
+    except TimeoutError:
+        return ActionDone(
+            ok=False, message=f"Job {action.name} is still being deleted, so bevel-tui did not recreate it."
+        )
+    return ActionDone(ok=True, message=f"Job {action.name} runs again.")
+
+
+async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
+    """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
+    namespace, deployed = str(action.namespace), proposal.deployed_revision
+    try:
+        await take_back_revision(access.client, namespace, proposal.objects)
+    except BevelError as error:
+        return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
+    helm = GuardedDriver(await choose())
+
+    async def apply(revision: int | None) -> driver.Outcome:
+        rollback = driver.Operation(
+            verb="rollback",
+            release=action.name,
+            namespace=namespace,
+            kubeconfig=access.kubeconfig,
+            context=action.context,
+            revision=revision,
+        )
+        with proposal.permit.use(action.name, action.context, namespace):
+            return await helm.run(rollback)
+
+    outcome = await apply(action.revision)
+    if outcome.ok:
+        return ActionDone(ok=True, message=f"Release {action.name} was rolled back to revision {action.revision}.")
+    message = f"Helm: {outcome.error or 'no reason was reported'}"
+    if deployed is None:
+        return ActionDone(ok=False, message=f"{message}. The release is still incomplete; deploy again.")
+    if (await apply(deployed)).ok:
+        return ActionDone(ok=False, message=f"{message}. Revision {deployed} was restored.")
+    return ActionDone(ok=False, message=f"{message}. The release may now be incomplete; deploy again to repair it.")
+
+
+_EXECUTORS = {"restart-pod": _restart_pod, "rerun-job": _rerun_job, "rollback": _roll_back, "put-back": _roll_back}

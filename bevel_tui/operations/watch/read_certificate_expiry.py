@@ -1,0 +1,32 @@
+"""Certificates of networks, from Secrets or, if these may not be read, from TLS handshakes."""
+
+from __future__ import annotations
+
+import asyncio
+
+from bevel_tui.diagnosis.certificate_list import Expiry, expiry
+from bevel_tui.operations.watch.watch import Watching, WatchScope, nothing_found
+
+#: timeouts in seconds for the clusters to respond, and for their Secrets to be read
+_SETTLE, _READ = 30.0, 120.0
+
+
+async def read_expiry(wanted: WatchScope) -> Expiry:
+    """Return the certificates of networks. Raises the same errors as `watch.take_snapshot`."""
+    async with Watching(wanted) as watching:
+        await watching.settled(_SETTLE)
+        await asyncio.gather(*(feed.details_read(_READ) for feed in watching.feeds.values()))
+        snapshot = watching.now()
+        if any("Secret" in cluster.unreadable for cluster in snapshot.clusters):
+            await watching.probe()
+            snapshot = watching.now()
+    if not snapshot.clusters:
+        raise nothing_found(watching)
+    observed_expiry, wanted_names = expiry(snapshot), {network.name for network in wanted.networks}
+    if not wanted_names:
+        return observed_expiry
+    # a snapshot also contains other networks in the same clusters
+    return Expiry(
+        tuple(certificate for certificate in observed_expiry.certificates if certificate.network in wanted_names),
+        observed_expiry.missing,
+    )

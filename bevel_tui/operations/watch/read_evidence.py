@@ -1,0 +1,92 @@
+"""Single reads from a cluster of a snapshot, for questions that the snapshot does not answer.
+
+The names come from a model, so each must be a name of Kubernetes before it becomes part of a URL.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import AsyncIterator, Iterable
+from contextlib import asynccontextmanager
+
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.operations.watch.watched_kinds import API_VERSION
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.kinds import find_kind
+from bevel_tui.records.masking.object_masking import list_secret_values
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object
+from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.steps import ObjectRef
+
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}")
+_API_VERSION = re.compile(r"(?:[a-z0-9][a-z0-9.-]{0,252}/)?v[0-9][a-z0-9]*")
+
+
+class ClusterReader:
+    """Reads one cluster. Methods raise BevelError(USAGE) for a wrong name or kind."""
+
+    def __init__(self, client: KubeClient) -> None:
+        self._client = client
+
+    async def list_objects(self, kind: str, namespace: str | None, api_version: str | None = None) -> list[Object]:
+        """The objects of a kind, in all namespaces if none is given."""
+        _check_names(namespace)
+        api_version, kind = _resolve_kind(kind, api_version)
+        return list(await self._client.list(api_version, kind, namespace))
+
+    async def get_object(
+        self, kind: str, namespace: str | None, name: str, api_version: str | None = None
+    ) -> Object | None:
+        """One object, with the values of a Secret. None if it does not exist."""
+        _check_names(namespace, name)
+        api_version, kind = _resolve_kind(kind, api_version)
+        return await self._client.get(ObjectRef(api_version, kind, name, namespace))
+
+    async def read_log(self, namespace: str, pod: str, container: str, *, previous: bool, tail: int) -> tuple[str, ...]:
+        """The last lines of a container's log."""
+        _check_names(namespace, pod, container)
+        return await self._client.logs(namespace, pod, container, previous=previous, tail=tail, size=4 << 20)
+
+    async def read_secret_values(self, namespaces: Iterable[str | None]) -> tuple[str, ...]:
+        """The values of the Secrets that the user may read in these namespaces (None: all), so that they can be masked."""
+        lists = await gather_all(self._list_secrets(namespace) for namespace in set(namespaces))
+        return list_secret_values(secret for secrets in lists for secret in secrets)
+
+    async def _list_secrets(self, namespace: str | None) -> list[Object]:
+        _check_names(namespace)
+        try:
+            return list(await self._client.list("v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS))
+        except ApiError as error:
+            if error.status == 403:
+                return []
+            raise
+
+
+@asynccontextmanager
+async def open_reader(cluster: ClusterSnapshot, kubeconfig: str | None) -> AsyncIterator[ClusterReader]:
+    """Connect to a cluster of a snapshot. Raises BevelError, also for errors of the API server within the block."""
+    client = await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig)
+    try:
+        yield ClusterReader(client)
+    except ApiError as error:
+        code = Code.ACCESS_DENIED if error.status in (401, 403) else Code.CLUSTER_UNREACHABLE
+        raise BevelError(code, f"Cluster {cluster.cluster} answered: {error.message}", remedy="") from None
+    finally:
+        await client.close()
+
+
+def _check_names(*names: str | None) -> None:
+    for name in names:
+        if name is not None and not _NAME.fullmatch(name):
+            raise BevelError(Code.USAGE, f"{name!r} is not the name of a Kubernetes object.", remedy="")
+
+
+def _resolve_kind(kind: str, api_version: str | None) -> tuple[str, str]:
+    _check_names(kind)
+    known = find_kind(kind) or ((API_VERSION[kind], kind) if kind in API_VERSION else None)
+    if api_version is None and known is not None:
+        return known
+    if api_version is None or not _API_VERSION.fullmatch(api_version):
+        raise BevelError(Code.USAGE, f"Kind {kind} needs its api_version, such as cert-manager.io/v1.", remedy="")
+    return api_version, known[1] if known is not None and known[0] == api_version else kind

@@ -1,0 +1,211 @@
+"""Read the objects that belong to a problem: those of cert-manager, Flux, MetalLB and the operators for Secrets, and events of nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Any, NamedTuple
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.diagnosis.causes.circumstances import NODE_MEMORY
+from bevel_tui.diagnosis.check_outcomes import is_unreached_address
+from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
+from bevel_tui.diagnosis.rules.failing_containers import has_killed_container
+from bevel_tui.diagnosis.rules.flux import (
+    KUSTOMIZE_API,
+    find_target_namespace,
+    has_failed,
+    is_of_network,
+    list_kustomizations,
+    list_suspect_sources,
+)
+from bevel_tui.diagnosis.rules.load_balancers import METALLB_KINDS
+from bevel_tui.operations.watch.watched_kinds import reduce_object, reduce_related
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import Object, get_name, get_namespace, get_spec
+from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.steps import ObjectRef
+
+
+class RelatedKind(NamedTuple):
+    """A kind whose objects belong to findings with one of the `codes`. `namespaced`: only those in the findings' namespaces."""
+
+    codes: frozenset[str]
+    api_version: str
+    kind: str
+    namespaced: bool = True
+
+
+#: codes of missing Secrets, which cert-manager may create, and of certificates that the gateway cannot use
+_TLS = frozenset({"POD-CFG", "POD-MOUNT", "TLS-MISSING", "TLS-SERVED"})
+_CERT_MANAGER, _ACME = "cert-manager.io/v1", "acme.cert-manager.io/v1"
+#: reasons of events [node-problem-detector; the node monitoring agent of EKS]
+_PACKET_LOSSES = ("Conntrack", "PPSExceeded")
+RELATED: tuple[RelatedKind, ...] = (
+    RelatedKind(frozenset({"NODE-NOTREADY"}), "certificates.k8s.io/v1", "CertificateSigningRequest", namespaced=False),
+    RelatedKind(_TLS, _CERT_MANAGER, "Certificate"),
+    RelatedKind(_TLS, _CERT_MANAGER, "CertificateRequest"),
+    RelatedKind(_TLS, _CERT_MANAGER, "Issuer"),
+    RelatedKind(_TLS, _CERT_MANAGER, "ClusterIssuer", namespaced=False),
+    RelatedKind(_TLS, _ACME, "Order"),
+    RelatedKind(_TLS, _ACME, "Challenge"),
+)
+
+
+class _Reader:
+    """Lists each kind in a namespace once, and collects the objects that are wanted."""
+
+    def __init__(self, client: KubeClient, snapshot: ClusterSnapshot) -> None:
+        self._client = client
+        self._snapshot = snapshot
+        self._lists: dict[tuple[str, str | None], list[Object]] = {}
+        self.kept: dict[str, dict[tuple[str | None, str], Object]] = {}
+
+    async def list(self, api_version: str, kind: str, place: str | None) -> Iterable[Object]:
+        if (kind, place) not in self._lists:
+            served_version = find_served_version(self._snapshot, api_version, kind)
+            objects = await list_objects(self._client, served_version, kind, place)
+            self._lists[kind, place] = [*map(reduce_object if kind == "Event" else reduce_related, objects)]
+        return self._lists[kind, place]
+
+    def keep(self, kind: str, objects: Iterable[Object]) -> None:
+        for obj in objects:
+            self.kept.setdefault(kind, {})[get_namespace(obj), get_name(obj)] = obj
+
+    async def keep_named(self, ref: ObjectRef) -> None:
+        objects = await self.list(ref.api_version, ref.kind, ref.namespace)
+        self.keep(ref.kind, (obj for obj in objects if get_name(obj) == ref.name))
+
+
+async def read_related_objects(
+    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Object, ...]
+) -> dict[str, tuple[Object, ...]]:
+    """Return the objects by kind. `suspects` are the running pods behind addresses with a problem."""
+    reader = _Reader(client, snapshot)
+    for related, place in _list_related_kinds(findings, suspects):
+        reader.keep(related.kind, await reader.list(related.api_version, related.kind, place))
+    await _read_warned_certificates(reader, snapshot)
+    await _read_advertisements(reader, findings)
+    missing_keys = _find_missing_objects(snapshot, findings)
+    await _read_secret_definitions(reader, missing_keys)
+    await _read_flux_objects(reader, snapshot, {key.split("/")[1] for key in missing_keys})
+    await _read_node_events(reader, snapshot, findings)
+    await _read_packet_losses(reader, findings, suspects)
+    return {kind: tuple(objects.values()) for kind, objects in reader.kept.items()}
+
+
+async def list_objects(client: KubeClient, api_version: str, kind: str, place: str | None) -> list[dict[str, Any]]:
+    """Return the objects of a kind in a namespace. Empty if they cannot be read."""
+    try:
+        return list(await client.list(api_version, kind, place))
+    except ApiError:
+        return []
+
+
+def find_served_version(snapshot: ClusterSnapshot, api_version: str, kind: str) -> str:
+    """This API version, or the last one that the cluster serves instead. An older operator only serves older versions."""
+    group, _, version = api_version.partition("/")
+    for definition in snapshot.of("CustomResourceDefinition"):
+        spec = get_spec(definition)
+        if (spec.get("group"), (spec.get("names") or {}).get("kind")) == (group, kind):
+            served_versions = [each["name"] for each in spec.get("versions") or () if each.get("served")]
+            if served_versions and version not in served_versions:
+                return f"{group}/{served_versions[-1]}"
+    return api_version
+
+
+def _list_related_kinds(
+    findings: tuple[Finding, ...], suspects: tuple[Object, ...]
+) -> Iterator[tuple[RelatedKind, str | None]]:
+    """Yield the kinds that belong to the findings, each with its namespace."""
+    for related in RELATED:
+        places: set[str | None] = set()
+        for finding in findings:
+            if finding.code not in related.codes:
+                continue
+            if not related.namespaced:
+                places.add(None)
+            elif finding.kind == "Host" and not finding.namespace:  # unlike the pods behind it
+                places.update(map(get_namespace, suspects))
+            else:
+                places.add(finding.namespace)
+        yield from ((related, place) for place in sorted(places, key=str))
+
+
+def _find_missing_objects(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
+    """The keys of the Secrets and ConfigMaps that findings blame, and that do not exist."""
+    keys = {key for finding in findings for key in finding.blames if key.startswith(("Secret/", "ConfigMap/"))}
+    return {key for key in keys if snapshot.find(*key.split("/", 2)) is None}
+
+
+async def _read_warned_certificates(reader: _Reader, snapshot: ClusterSnapshot) -> None:
+    """Keep the Certificates about which cert-manager warns. Their Secrets work until they expire, so nothing else shows this."""
+    for event in snapshot.of("Event"):
+        subject = event.get("involvedObject") or {}
+        if (event.get("type"), subject.get("kind")) == ("Warning", "Certificate"):
+            await reader.keep_named(ObjectRef(_CERT_MANAGER, "Certificate", subject["name"], subject.get("namespace")))
+
+
+async def _read_advertisements(reader: _Reader, findings: tuple[Finding, ...]) -> None:
+    """Keep the pools and advertisements of MetalLB, if an address does not answer."""
+    for kind in METALLB_KINDS if any(map(is_unreached_address, findings)) else ():
+        reader.keep(kind, await reader.list("metallb.io/v1beta1", kind, None))
+
+
+async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> None:
+    """Keep the events about nodes with a problem, and those about the memory of nodes on which a container was killed."""
+    failing_nodes = {finding.name for finding in findings if finding.kind == "Node"}
+    pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
+    killing_nodes = {pod["spec"].get("nodeName") for pod in pods if pod is not None and has_killed_container(pod)}
+    for event in await _list_cluster_events(reader, "Node") if failing_nodes or killing_nodes else ():
+        node_name = event["involvedObject"].get("name")
+        if node_name in failing_nodes or (node_name in killing_nodes and event.get("reason") in NODE_MEMORY):
+            reader.keep("Event", [event])
+
+
+async def _read_packet_losses(reader: _Reader, findings: tuple[Finding, ...], suspects: tuple[Object, ...]) -> None:
+    """Keep the warnings that the nodes of the suspects drop packets, if an address does not answer."""
+    if not any(map(is_unreached_address, findings)):
+        return
+    nodes = {pod["spec"].get("nodeName") for pod in suspects}
+    for event in await _list_cluster_events(reader, "Node"):
+        if event["involvedObject"].get("name") in nodes and str(event.get("reason")).startswith(_PACKET_LOSSES):
+            reader.keep("Event", [event])
+
+
+async def _list_cluster_events(reader: _Reader, kind: str) -> list[Object]:
+    """Return the events about a kind without namespaces. They are in the namespace default."""
+    events = await reader.list("v1", "Event", "default")
+    return [event for event in events if (event.get("involvedObject") or {}).get("kind") == kind]
+
+
+async def _read_secret_definitions(reader: _Reader, missing_keys: set[str]) -> None:
+    """Keep the objects that define missing Secrets, and their stores."""
+    for place in sorted({key.split("/")[1] for key in missing_keys if key.startswith("Secret/")}):
+        for kind, api_version in SECRET_DEFINITIONS.items():
+            for definition in await reader.list(api_version, kind, place):
+                if identify_secret(definition) in missing_keys:
+                    reader.keep(kind, [definition])
+                    await _read_store(reader, definition)
+
+
+async def _read_store(reader: _Reader, definition: Object) -> None:
+    """Keep the store of an ExternalSecret. Only its events have the error of its provider."""
+    ref = find_store(definition)
+    if ref is None:
+        return
+    await reader.keep_named(ref)
+    if ref.namespace is None:
+        reader.keep("Event", await _list_cluster_events(reader, ref.kind))
+
+
+async def _read_flux_objects(reader: _Reader, snapshot: ClusterSnapshot, incomplete_namespaces: set[str]) -> None:
+    """Keep the Kustomizations of the networks' HelmReleases, the failed ones that concern a network or a namespace in which an object
+    is missing, and the sources for which they or the HelmReleases are waiting."""
+    for ref in list_kustomizations(snapshot):
+        await reader.keep_named(ref)
+    for kustomization in filter(has_failed, await reader.list(KUSTOMIZE_API, "Kustomization", None)):
+        if find_target_namespace(kustomization) in incomplete_namespaces or is_of_network(snapshot, kustomization):
+            reader.keep("Kustomization", [kustomization])
+    for obj in (*snapshot.of("HelmRelease"), *reader.kept.get("Kustomization", {}).values()):
+        for ref in list_suspect_sources(obj):
+            await reader.keep_named(ref)

@@ -1,0 +1,573 @@
+"""Stream of snapshots of all clusters of the selected networks.
+
+A preset selects a network, or its inventory in a selected context. All clusters of a selected network are included.
+`cluster_matching` decides which cluster is which. A new snapshot follows each change; changes within a short time are
+combined. Without changes, a snapshot is taken regularly, because some problems depend on time.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import AsyncGenerator, Callable, Mapping
+from dataclasses import dataclass, field, replace
+from itertools import chain
+from typing import Any
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.guarded_client import GuardedClient
+from bevel_tui.clusters.local_networks import find_by_context
+from bevel_tui.clusters.nodes.node_answers import NodeAnswers
+from bevel_tui.clusters.state.recorded_state import list_stopped_presets
+from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
+from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
+from bevel_tui.network.context_option import use_access_of
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import organizations_in, seen_by
+from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.network.save import dump
+from bevel_tui.operations.watch.check_answers import CheckAnswers
+from bevel_tui.operations.watch.cluster_matching import ContextChoice, match_clusters, snapshot_names
+from bevel_tui.operations.watch.last_run import read_last_failure
+from bevel_tui.operations.watch.planned_objects import build_network_facts, rename_clusters
+from bevel_tui.operations.watch.watch_one_cluster import Connect, Feed
+from bevel_tui.operations.watch.watched_kinds import API_VERSION
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import get_mutable
+from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, Snapshot
+from bevel_tui.records.steps import ObjectRef
+
+#: seconds within which changes are combined; between two snapshots without a change; maximum age of a cluster's
+#: snapshot
+DEBOUNCE = 0.1
+TICK = 1.0
+AGED = 3.0
+#: seconds after which the first snapshot is taken without slow clusters
+PATIENCE = 4.0
+
+
+async def connect(context: str, kubeconfig: str | None) -> KubeClient:
+    return await GuardedClient.connect(context, kubeconfig)
+
+
+@dataclass(slots=True, kw_only=True)
+class WatchScope:
+    """Selection for a watch. Without networks and contexts, all contexts of the kubeconfig with a network are included.
+
+    `probe` is the number of seconds between two rounds of reachability checks; None: no checks. With `namespaces`, only
+    networks with an organization in one of them count, from the point of view of that organization's operator. Objects
+    in the namespaces of other organizations are left out.
+    """
+
+    networks: tuple[Network, ...] = ()
+    contexts: tuple[str, ...] = ()
+    kubeconfig: str | None = None
+    probe: float | None = None
+    namespaces: frozenset[str] = frozenset()
+    connect: Connect = field(default=connect)
+
+
+class Watching:
+    """A watch over clusters. Use it as an async context manager, then read `snapshots`."""
+
+    def __init__(self, wanted: WatchScope) -> None:
+        self.wanted = wanted
+        #: one for each way to a cluster; several may lead to the same cluster
+        self.feeds: dict[ContextChoice, Feed] = {}
+        self.checks = CheckAnswers(time.monotonic)
+        #: figures from the checks by network and cluster, and the answers of the nodes by network
+        self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
+        self.nodes: dict[str, NodeAnswers] = {}
+        self._named = bool(wanted.networks or wanted.contexts)
+        self._preset_names = frozenset(network.name for network in wanted.networks)
+        self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
+        #: presets that were the deployed ones, and so follow later deployments
+        self._followed: set[str] = set()
+        self._facts: dict[str, NetworkFacts] = {}
+        self._shown_facts: dict[str, tuple[NetworkFacts, dict[str, str], dict[str, str], NetworkFacts]] = {}
+        self._inventories: dict[str, str] = {}
+        #: the recorded state of each network
+        self._founding: dict[str, dict[str, str]] = {}
+        self._tasks: dict[ContextChoice, asyncio.Task[None]] = {}
+        self._changed = asyncio.Event()
+        self._probers: list[asyncio.Task[None]] = []
+
+    async def __aenter__(self) -> Watching:
+        from bevel_tui.clusters.kube.contexts import explain_missing_contexts, read
+
+        merged = read(self.wanted.kubeconfig)
+        for context in self.wanted.contexts:
+            merged.context(context)  # report a wrong name immediately
+        if not self._named and not merged.contexts:
+            raise explain_missing_contexts(self.wanted.kubeconfig)
+        for network in self.wanted.networks:
+            self._add_network(network, dump(network))
+        for context in self.wanted.contexts or (() if self._named else tuple(c.name for c in merged.contexts)):
+            self._add_feed(context, self.wanted.kubeconfig)
+        if not self._named:
+            for hidden in merged.hidden:  # another file of $KUBECONFIG has the same names, as those of k3s do
+                self._add_feed(hidden.name, str(hidden.file))
+        if self.wanted.probe is not None:
+            from bevel_tui.operations.watch.checks import ask_nodes_for_ever, probe_for_ever
+
+            self._probers.append(asyncio.create_task(probe_for_ever(self, self.wanted.probe)))
+            self._probers.append(asyncio.create_task(ask_nodes_for_ever(self)))
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        # the checks end first: they use the clients that the clusters' tasks close
+        for tasks in (self._probers, list(self._tasks.values())):
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    @property
+    def kubeconfig(self) -> str | None:
+        """The kubeconfig of all clusters without one of their own."""
+        return self.wanted.kubeconfig
+
+    def networks(self) -> tuple[Network, ...]:
+        """Return the networks that are known now, with the contexts that lead to their clusters from this machine."""
+        return tuple(
+            network if self._is_from_preset(network) else self._with_own_contexts(network)
+            for network in self._documents.values()
+        )
+
+    def running_networks(self) -> tuple[Network, ...]:
+        """Return the networks without those that are stopped."""
+        snapshot = self.now()
+        stopped = {facts.name for facts in snapshot.networks if is_stopped(snapshot, facts)}
+        return tuple(network for network in self.networks() if network.name not in stopped)
+
+    def founding(self, network: str) -> Mapping[str, str] | None:
+        """Return the recorded state of a network, or None if no cluster has it."""
+        return self._founding.get(network)
+
+    def cluster_of(self, network: str, cluster: str) -> Feed | None:
+        """Return the observed cluster that a network calls `cluster`, or None."""
+        known_network = self._documents.get(network)
+        return self._match_feeds(known_network).get(cluster) if known_network is not None else None
+
+    def touch(self) -> None:
+        """Report a change outside the clusters, such as the result of a check."""
+        self._changed.set()
+
+    async def settled(self, within: float) -> bool:
+        """Wait until all clusters are read, or for `within` seconds. Return whether all are read."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(within):
+                while True:
+                    feeds = tuple(self.feeds.values())
+                    await asyncio.gather(*(feed.settled.wait() for feed in feeds))
+                    if len(feeds) == len(self.feeds):
+                        return True
+        return False
+
+    async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
+        """Yield snapshots without end. The first one waits `patience` seconds for slow clusters."""
+        await self.settled(patience)
+        last: Snapshot | None = None
+        while True:
+            self._changed.clear()
+            snapshot = self.now()
+            if last is None or _is_different(last, snapshot):
+                last = snapshot
+                yield snapshot
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(TICK):
+                    await self._changed.wait()
+                    await asyncio.sleep(DEBOUNCE)
+
+    def now(self) -> Snapshot:
+        """Return the current snapshot of all clusters."""
+        self._update_feeds()
+        clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
+        snapshot = Snapshot(time.time(), clusters, tuple(map(self._seen_facts, self._facts)))
+        for network in snapshot.networks:
+            if at_work(snapshot, network.name):
+                self.checks.at_work(network.name)
+                self.nodes.pop(network.name, None)  # they would be outdated when the run ends
+            elif is_stopped(snapshot, network):  # perhaps since its last checks
+                self.checks.forget(network.name)
+                self.ledgers = {
+                    key: some for key, some in self.ledgers.items() if not key.startswith(f"{network.name}/")
+                }
+        snapshot = replace(
+            snapshot,
+            checks=self.checks.all(snapshot),
+            ledgers=tuple(chain(*self.ledgers.values())),
+            answers=tuple(answer for nodes in self.nodes.values() for answer in nodes.answers),
+        )
+        metrics = tuple(figures for nodes in self.nodes.values() for figures in nodes.figures)
+        return replace(snapshot, ledgers=_add_metrics(snapshot, metrics))
+
+    async def probe(self, network: str | None = None) -> None:
+        """Run the reachability checks of a network (None: of all networks) once."""
+        from bevel_tui.operations.watch.checks import ask_nodes_once, probe_once
+
+        await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
+        probed_networks = [
+            known_network for known_network in self.running_networks() if network in {None, known_network.name}
+        ]
+        await asyncio.gather(
+            *(probe_once(self, known_network) for known_network in probed_networks),
+            *(ask_nodes_once(self, known_network.name) for known_network in probed_networks),
+        )
+
+    async def investigate(self, within: float) -> None:
+        """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
+        logs of components that do not answer, and manual changes of releases."""
+        from bevel_tui.diagnosis.suspects import Suspects, find_suspects
+
+        snapshot = self.now()
+        suspects = find_suspects(snapshot)
+        # during a deployment, changes may come from it
+        is_comparable = not any(at_work(snapshot, network.name) for network in snapshot.networks)
+        has_changes = any(feed.changes or feed.manual_images for feed in self.feeds.values())
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(within), asyncio.TaskGroup() as group:
+                for feed in self._list_shown_feeds():
+                    feed_suspects = suspects.get(feed.name, Suspects())
+                    group.create_task(feed.investigate(feed_suspects))
+                    if is_comparable and (suspects or has_changes):
+                        group.create_task(feed.compare(feed_suspects.namespaces))
+
+    async def compare(self, within: float) -> None:
+        """Search for manual changes in releases with problems, for at most `within` seconds. `investigate` reads more."""
+        await self.investigate(within)
+
+    async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> dict[str, Any] | None:
+        """Return the complete current object, without the values of a Secret; None if it does not exist.
+
+        Raises BevelError(CLUSTER_UNREACHABLE) if the object cannot be read.
+        """
+        client = self._find_client(cluster)
+        try:
+            obj = await client.get(ObjectRef(API_VERSION.get(kind, "v1"), kind, name, namespace))
+        except ApiError as error:
+            raise BevelError(Code.CLUSTER_UNREACHABLE, f"{kind} {name} cannot be read: {error.message}") from None
+        if obj is not None and kind == "Secret":
+            for values in ("data", "stringData"):
+                if obj.get(values):
+                    obj[values] = dict.fromkeys(obj[values], "(hidden)")
+            get_mutable(obj, "metadata", "annotations").pop("kubectl.kubernetes.io/last-applied-configuration", None)
+        return obj
+
+    async def logs(
+        self,
+        cluster: str,
+        namespace: str,
+        pod: str,
+        container: str,
+        *,
+        previous: bool = False,
+        tail: int = 200,
+        timestamps: bool = False,
+    ) -> tuple[str, ...]:
+        """Return the last log lines of a container, with `timestamps` each begins with its time. Raises
+        BevelError(CLUSTER_UNREACHABLE)."""
+        try:
+            return await self._find_client(cluster).logs(
+                namespace, pod, container, previous=previous, tail=tail, timestamps=timestamps
+            )
+        except ApiError as error:
+            raise BevelError(Code.CLUSTER_UNREACHABLE, f"The log for {pod} cannot be read: {error.message}") from None
+
+    async def follow(
+        self, cluster: str, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
+    ) -> AsyncGenerator[str, None]:
+        """Yield the log lines of a container until it ends, with `timestamps` each begins with its time. Raises
+        BevelError(CLUSTER_UNREACHABLE)."""
+        client = self._find_client(cluster)
+        try:
+            async for line in client.follow_logs(namespace, pod, container, tail=tail, timestamps=timestamps):
+                yield line
+        except ApiError as error:
+            raise BevelError(Code.CLUSTER_UNREACHABLE, f"The log for {pod} cannot be read: {error.message}") from None
+
+    async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]:
+        """Return the PodMetrics of a namespace. The list is empty without a metrics API, or without the right to read it."""
+        try:
+            return list(await self._find_client(cluster).list("metrics.k8s.io/v1beta1", "PodMetrics", namespace))
+        except (ApiError, BevelError):
+            return []
+
+    def _find_client(self, cluster: str) -> KubeClient:
+        for feed in self._list_shown_feeds():
+            if cluster == feed.name and feed.client is not None:
+                return feed.client
+        raise BevelError(Code.CLUSTER_UNREACHABLE, f"Cluster {cluster} is not responding.")
+
+    # ------------------------------------------------------------ clusters and networks
+
+    def _add_feed(self, context: str, kubeconfig: str | None) -> None:
+        way = ContextChoice.to(context, kubeconfig)
+        if way in self.feeds:
+            return
+        feed = Feed(way, self.wanted.connect, changed=self._changed.set, inventory=self._add_found_networks)
+        feed.own_kubeconfig = "" if way == ContextChoice.to(context, self.wanted.kubeconfig) else way.kubeconfig or ""
+        self.feeds[way] = feed
+        self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
+
+    def _add_found_networks(self, inventories: dict[str, str], founding: dict[str, dict[str, str]]) -> None:
+        """Add the networks whose inventories were found in a cluster. `founding` has their recorded states."""
+        for name, recorded in founding.items():
+            if self._founding.get(name) != recorded:
+                self._founding[name] = recorded
+                if name in self._documents:
+                    self._facts[name] = build_network_facts(self._documents[name], self._facts[name].document, recorded)
+                    self._changed.set()
+        unknown = {name: data for name, data in founding.items() if name not in self._facts and name not in inventories}
+        for name, document in (list_stopped_presets(unknown) | inventories).items():
+            preset_network = self._documents.get(name) if name in self._preset_names else None
+            if self._inventories.get(name) == document:
+                continue
+            self._inventories[name] = document
+            try:
+                network = parse_stored(document, source=f"the inventory of network {name}")
+            except BevelError:  # written by a newer version; the network's objects can still be shown
+                if preset_network is None:
+                    self._facts[name] = NetworkFacts(name, document=document)
+                    self._changed.set()
+                continue
+            if preset_network is not None:
+                deployed = use_access_of(preset_network, network)
+                if deployed == preset_network:
+                    self._followed.add(name)
+                current = deployed if name in self._followed else use_recorded_domains(preset_network, (network,))
+                if current != preset_network:
+                    self._add_network(current, dump(current))
+            elif not self.wanted.namespaces:
+                self._add_network(network, document)
+            elif ours := organizations_in(network, self.wanted.namespaces, strict=False):
+                visible_network = seen_by(network, ours)
+                self._add_network(visible_network, dump(visible_network))
+        self._update_feeds()
+
+    def _add_network(self, network: Network, document: str) -> None:
+        from bevel_tui.clusters.kube.contexts import read
+
+        self._documents[network.name] = network
+        self._facts[network.name] = build_network_facts(network, document, self._founding.get(network.name))
+        for cluster in network.clusters:
+            kubeconfig = cluster.kubeconfig or self.wanted.kubeconfig
+            with contextlib.suppress(BevelError):
+                read(kubeconfig).context(cluster.context)
+                self._add_feed(cluster.context, kubeconfig)
+                continue
+            ours = any(org.managed and org.cluster == cluster.name for org in network.organizations)
+            if ours and self._is_from_preset(network):
+                self._add_feed(cluster.context, kubeconfig)  # the snapshot will report the missing context
+        self._update_feeds()
+        self._changed.set()
+
+    def _is_from_preset(self, network: Network) -> bool:
+        return network.name in self._preset_names
+
+    def _match_feeds(self, network: Network) -> dict[str, Feed]:
+        """Return the observed clusters of a network by their names in it."""
+        ways = {
+            cluster.name: ContextChoice.to(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
+            for cluster in network.clusters
+        }
+        return match_clusters(network.name, ways, tuple(self.feeds.values()), certain=self._is_from_preset(network))
+
+    def _with_own_contexts(self, network: Network) -> Network:
+        """Return a network from an inventory, which another person may have written, with the contexts of this user."""
+        feeds = self._match_feeds(network)
+        clusters = tuple(
+            cluster.model_copy(
+                update={
+                    "context": feeds[cluster.name].context,
+                    "kubeconfig": feeds[cluster.name].own_kubeconfig or None,
+                }
+            )
+            if cluster.name in feeds
+            else cluster
+            for cluster in network.clusters
+        )
+        return network if clusters == network.clusters else network.model_copy(update={"clusters": clusters})
+
+    def _list_shown_feeds(self) -> tuple[Feed, ...]:
+        """Return the clusters of the snapshot: those of networks, and those of the contexts that the user named."""
+        used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
+        named_ways = {ContextChoice.to(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
+        return tuple(feed for way, feed in self.feeds.items() if id(feed) in used or way in named_ways)
+
+    def _update_feeds(self) -> None:
+        """Set the name of each cluster in the snapshot, and the relevant namespaces."""
+        roles = {name: self._match_feeds(network) for name, network in self._documents.items()}
+        names = snapshot_names(roles.values(), tuple(self.feeds.values()))
+        for feed in self.feeds.values():
+            feed.name = names[feed.way]
+            places = {
+                place
+                for network, clusters in roles.items()
+                for cluster, home in clusters.items()
+                if home is feed
+                for place in self._facts[network].namespaces.get(cluster, ())
+                if not self.wanted.namespaces
+                or place in self.wanted.namespaces
+                or place not in _organization_namespaces(self._facts[network])
+            }
+            feed.keep(frozenset(places) or self.wanted.namespaces or None)
+
+    def names(self, network: str) -> dict[str, str]:
+        """Return the names of a network's clusters in the snapshot, by their names in the network."""
+        known_network = self._documents.get(network)
+        if known_network is None:
+            return {}
+        clusters = self._match_feeds(known_network)
+        used_names = {feed.name for feed in self.feeds.values()}
+        return {
+            cluster.name: clusters[cluster.name].name
+            if cluster.name in clusters
+            else f"{cluster.name} of {network}"
+            if cluster.name in used_names
+            else cluster.name
+            for cluster in known_network.clusters
+        }
+
+    def _seen_facts(self, name: str) -> NetworkFacts:
+        """Return the facts of a network with the names and contexts of the snapshot's clusters.
+
+        Without a change, it is the same object as before, because snapshots are compared.
+        """
+        original, names = self._facts[name], self.names(name)
+        known_network = self._documents.get(name)
+        contexts = (
+            {cluster: feed.context for cluster, feed in self._match_feeds(known_network).items()}
+            if known_network
+            else {}
+        )
+        last_facts = self._shown_facts.get(name)
+        if last_facts is None or last_facts[:3] != (original, names, contexts):
+            last_facts = self._shown_facts[name] = (
+                original,
+                names,
+                contexts,
+                rename_clusters(original, names, contexts),
+            )
+        return last_facts[3]
+
+
+def _organization_namespaces(facts: NetworkFacts) -> frozenset[str | None]:
+    """Return the namespaces of organizations. All others belong to gateways."""
+    return frozenset(step.namespace for step in facts.steps if step.organization and step.kind == "namespace")
+
+
+def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tuple[LedgerFigures, ...]:
+    """Return the figures of a snapshot's checks, with those of the `metrics` in their place where a node has both."""
+    by_node = {(one.network, one.organization, one.node, one.channel): one for one in snapshot.ledgers}
+    with_metrics = replace(snapshot, ledgers=(*metrics, *snapshot.ledgers))
+    for network in snapshot.networks:
+        for state in list_node_states(with_metrics, network):
+            for figures in state.figures:
+                key = (network.name, figures.organization, figures.node, figures.channel)
+                checked = by_node.get(key, figures)
+                heights = [height for height in (figures.height, checked.height) if height is not None]
+                is_searching = figures.peers == 0 and figures.asked < state.settled  # no problem yet
+                by_node[key] = replace(
+                    figures,
+                    height=max(heights, default=None),
+                    peers=None if is_searching else figures.peers,
+                    genesis=checked.genesis,
+                    since=checked.since,
+                )
+    return tuple(by_node.values())
+
+
+def _is_different(last: Snapshot, current: Snapshot) -> bool:
+    return (
+        len(last.clusters) != len(current.clusters)
+        or any(a is not b for a, b in zip(last.clusters, current.clusters, strict=True))
+        or last.checks != current.checks
+        or last.ledgers != current.ledgers
+        or last.answers != current.answers
+        or last.networks != current.networks
+    )
+
+
+def _describe_namespaces(namespaces: frozenset[str]) -> str:
+    return f" with an organization in namespace {', '.join(sorted(namespaces))}" if namespaces else ""
+
+
+async def take_snapshot(
+    wanted: WatchScope, *, within: float = 15.0, probe: bool = False, show: Callable[[Snapshot], None] | None = None
+) -> Snapshot:
+    """Return one complete snapshot. All responding clusters are read, with the logs of failing containers.
+
+    `show` gets incomplete snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
+    """
+    async with Watching(wanted) as watching, _show_meanwhile(watching, show):
+        await watching.settled(within)
+        from bevel_tui.operations.watch.checks import examine_once
+        from bevel_tui.operations.watch.network_verdict import read_verdict
+
+        running = watching.running_networks()
+        # a stopped network whose data is gone only matters to somebody who names it
+        judged = watching.networks() if wanted.networks else running
+        verdicts, _ = await asyncio.gather(
+            asyncio.gather(*(read_verdict(watching, network, within) for network in judged)),
+            asyncio.gather(*(examine_once(watching, network) for network in running if probe)),
+        )
+        snapshot = await complete_snapshot(watching)
+        failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
+        snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))
+    if not snapshot.clusters:
+        raise nothing_found(watching)
+    return snapshot
+
+
+@contextlib.asynccontextmanager
+async def _show_meanwhile(watching: Watching, show: Callable[[Snapshot], None] | None) -> AsyncGenerator[None, None]:
+    async def follow(show: Callable[[Snapshot], None]) -> None:
+        async for snapshot in watching.snapshots(patience=0.5):
+            show(snapshot)
+
+    tasks = [asyncio.create_task(follow(show))] if show else []
+    try:
+        yield
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def complete_snapshot(watching: Watching) -> Snapshot:
+    """Return the snapshot of a watch after all that its problems require has been read."""
+    for feed in watching.feeds.values():
+        await feed.details_read(5.0)
+    await watching.investigate(5.0)
+    return watching.now()
+
+
+def nothing_found(watching: Watching) -> BevelError:
+    """Return the error for a kubeconfig without networks, with a line for each context."""
+    lines = tuple(f"{feed.context}: {feed.access.message or feed.silent}" for feed in watching.feeds.values())
+    silent = [feed.context for feed in watching.feeds.values() if feed.access.state != "ok"]
+    start_remedy = next((local.start_remedy for local in map(find_by_context, silent) if local), None)
+    if len(silent) == len(watching.feeds):
+        return BevelError(
+            Code.CLUSTER_UNREACHABLE,
+            "None of the clusters in the kubeconfig can be used.",
+            details=lines,
+            remedy=start_remedy,
+        )
+    newer = [facts.name for facts in watching.now().networks if not facts.platform]
+    if newer:
+        return BevelError(
+            Code.USAGE,
+            f"Network {', '.join(newer)} was deployed with a newer version of bevel-tui. This version cannot read its inventory.",
+            remedy="Update bevel-tui, or specify contexts (--context) to view all objects in those clusters.",
+        )
+    return BevelError(
+        Code.USAGE,
+        f"No network was found in any kubeconfig context{_describe_namespaces(watching.wanted.namespaces)}.",
+        remedy=start_remedy
+        or "Specify a preset (--preset) or contexts (--context). Only networks deployed with bevel-tui are found automatically. "
+        "For a network deployed with Bevel's playbooks, Flux or Helm, run: bevel-tui adopt -o my-network.yaml",
+        details=lines,
+    )

@@ -1,0 +1,504 @@
+"""Snapshot of one cluster, kept current by watches. The connection is opened again after every failure.
+
+A cluster that does not respond is a state of its snapshot and not an error, so the other clusters are still observed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import Awaitable, Callable
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.state.inventory import NETWORK_KEY
+from bevel_tui.clusters.state.recorded_state import group_records
+from bevel_tui.diagnosis.object_fields import containers
+from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
+from bevel_tui.diagnosis.rules.dependencies import ROUTES
+from bevel_tui.diagnosis.suspects import Suspects
+from bevel_tui.operations.watch import container_logs, release_and_vault_details
+from bevel_tui.operations.watch.api_access import (
+    describe_failed_access,
+    describe_unusable_access,
+    measure_access,
+    wait_until_woken,
+)
+from bevel_tui.operations.watch.changed_objects import find_changed_objects, has_manual_image
+from bevel_tui.operations.watch.cluster_matching import ContextChoice
+from bevel_tui.operations.watch.investigation import Evidence, investigate
+from bevel_tui.operations.watch.watched_kinds import KINDS, WatchedKind, reduce_object, reduce_to_identity
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import HOME, NETWORK
+from bevel_tui.records.objects import Object, get_spec, get_status
+from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
+
+#: seconds between two attempts to connect: minimum and maximum
+_FIRST, _LONGEST = 2.0, 30.0
+#: timeout in seconds for a connection and the first response
+_PATIENCE = 12.0
+#: seconds between two measurements of the API's latency
+_SURVEY = 10.0
+_SYSTEM = "kube-system"
+#: programs that serve all namespaces
+_FOR_ALL = frozenset({"external-dns", "emissary-ingress", "edge-stack"})
+Connect = Callable[[str, str | None], Awaitable[KubeClient]]
+
+
+class Feed:
+    """Current state of the cluster that one way leads to.
+
+    `changed` is called when its snapshot changes, `inventory` when its inventories or the recorded states of its networks change. Objects in `namespaces` are
+    kept; None: all objects, because no network is known in the cluster.
+    """
+
+    def __init__(
+        self,
+        way: ContextChoice,
+        connect: Connect,
+        *,
+        changed: Callable[[], None],
+        inventory: Callable[[dict[str, str], dict[str, dict[str, str]]], None],
+    ) -> None:
+        self.way = way
+        self.context = way.context
+        #: name of the cluster in the snapshot
+        self.name = way.context
+        #: kubeconfig that only this cluster uses; empty: the one of all clusters
+        self.own_kubeconfig = ""
+        #: names of the cluster in the networks that have records there, by network
+        self.roles: dict[str, str] = {}
+        #: number of kinds that could not be read when all were requested
+        self.limits = 0
+        self.namespaces: frozenset[str] | None = None
+        #: workloads (kind, namespace, name) whose image somebody has set by hand
+        self.manual_images: set[tuple[str, str, str]] = set()
+        self.client: KubeClient | None = None
+        self.access = Access("connecting", "not connected yet")
+        self.simulated = False
+        #: reason why no network is known in the cluster
+        self.silent = "no network"
+        self.external_dns = False
+        #: set when all existing objects are read, or cannot be read
+        self.settled = asyncio.Event()
+        self._connect = connect
+        self._changed = changed
+        self._inventory = inventory
+        self._objects: dict[str, dict[tuple[str, str], Object]] = {}
+        self._tuples: dict[str, tuple[Object, ...]] = {}
+        #: kinds that may not be read, with the namespace (None: the whole cluster) and the server's message
+        self._refused: dict[WatchedKind, tuple[str | None, str]] = {}
+        self._logs = container_logs.ContainerLogs()
+        self._running = container_logs.RunningLogs()
+        self._words: dict[str, str] = {}
+        self._certificates: dict[str, tuple[CertificateFacts, ...]] = {}
+        self._vaults: dict[str, VaultHealth] = {}
+        #: changed objects by release and revision
+        self.changes: dict[tuple[str, str, int], tuple[ChangedObject, ...]] = {}
+        self._evidence = Evidence()
+        self._snapshot: ClusterSnapshot | None = None
+        self._broken = asyncio.Event()
+        self._refilter = asyncio.Event()
+        self._details = asyncio.Event()
+        self._details_done = asyncio.Event()
+        #: set and replaced when a CustomResourceDefinition has changed
+        self._defined = asyncio.Event()
+
+    # ------------------------------------------------------------ snapshot
+
+    def snapshot(self, *, aged: float) -> ClusterSnapshot:
+        """Return the current snapshot.
+
+        It is the same object as before if nothing has changed for less than `aged` seconds.
+        """
+        cluster_time = time.time() + (self.access.skew if self.access.skew and abs(self.access.skew) > 2 else 0.0)
+        last_snapshot = self._snapshot
+        if (
+            last_snapshot is not None
+            and last_snapshot.cluster == self.name
+            and abs(cluster_time - last_snapshot.now) < aged
+        ):
+            return last_snapshot
+        for kind, objects in self._objects.items():
+            if kind not in self._tuples:
+                self._tuples[kind] = tuple(objects.values())
+        self._snapshot = ClusterSnapshot(
+            self.name,
+            cluster_time,
+            self._evidence.merge_objects(self._tuples),
+            self._evidence.merge_logs(self._log_lines()),
+            self.context,
+            self.access,
+            {watched.kind: message for watched, (_, message) in self._refused.items() if not watched.extra},
+            release_and_vault_details.read_releases(self._tuples, self._words, NETWORK),
+            tuple(fact for facts in self._certificates.values() for fact in facts),
+            tuple(self._vaults.values()),
+            self.simulated,
+            self.external_dns,
+            tuple(sorted(self.namespaces or ())),
+            tuple(changed_object for objects in self.changes.values() for changed_object in objects),
+            self.own_kubeconfig,
+        )
+        return self._snapshot
+
+    def _log_lines(self) -> dict[str, tuple[str, ...]]:
+        """Return the last log lines by container: of running components, and of failed containers that are not ready."""
+        pods = self._objects.get("Pod", {})
+        lines_by_container = dict(self._running.lines)
+        for key, lines in self._logs.lines.items():
+            pod_namespace, pod_name, container = key.split("/")
+            pod = pods.get((pod_namespace, pod_name))
+            ready = (
+                any(container_name == container and entry.get("ready") for container_name, entry in containers(pod))
+                if pod
+                else False
+            )
+            if not ready:
+                lines_by_container[key] = lines
+        return lines_by_container
+
+    def keep(self, namespaces: frozenset[str] | None) -> None:
+        """Set the namespaces whose objects are kept. If there are new ones, the cluster is read again."""
+        if namespaces == self.namespaces:
+            return
+        last_namespaces, self.namespaces = self.namespaces, namespaces
+        if self.client is None:
+            return
+        if namespaces is None or last_namespaces is None or not namespaces <= last_namespaces:
+            self._refilter.set()
+        self._report_change()
+
+    async def details_read(self, within: float) -> None:
+        """Wait until logs and other details of the current objects are read, at most `within` seconds."""
+        if self.client is not None:
+            await wait_until_woken(within, self._details_done)
+
+    async def compare(self, places: frozenset[str]) -> None:
+        """Compare the objects in these namespaces, and in those of workloads with a manual image, with the manifests of their releases.
+        Raises no errors."""
+        client = self.client
+        places |= {place for _, place, _ in self.manual_images}
+        if client is None:
+            return
+        releases = [r for r in self.snapshot(aged=60.0).releases if r.namespace in places and r.status == "deployed"]
+        changes_by_release = await asyncio.gather(*(find_changed_objects(client, release) for release in releases))
+        fresh = {
+            (r.namespace, r.name, r.revision): changed_objects
+            for r, changed_objects in zip(releases, changes_by_release, strict=True)
+            if changed_objects
+        }
+        if fresh != self.changes:
+            self.changes = fresh
+            self._report_change()
+
+    async def investigate(self, suspects: Suspects) -> None:
+        """Read more about the problems of the cluster. Raises no errors."""
+        if self.client is None:
+            return
+        evidence = await investigate(self.client, self.snapshot(aged=60.0), suspects.findings, suspects.pods)
+        if evidence != self._evidence:
+            self._evidence = evidence
+            self._report_change()
+
+    def _report_change(self) -> None:
+        self._snapshot = None
+        self._changed()
+
+    # ------------------------------------------------------------ life
+
+    async def run(self) -> None:
+        """Connect and watch without end. Connect again after each failure."""
+        wait = _FIRST
+        while True:
+            try:
+                async with asyncio.timeout(_PATIENCE):
+                    self.client = await self._connect(self.context, self.way.kubeconfig)
+                    self.access = await measure_access(self.client)
+                wait = _FIRST
+                await self._watch_cluster(self.client)
+            except BevelError as error:
+                self.access = describe_unusable_access(error)
+            except ApiError as error:
+                self.access = describe_failed_access(error, self.client.server if self.client else "")
+            except TimeoutError:
+                self.access = Access("unreachable", f"no response within {_PATIENCE:.0f} s")
+            except Exception as error:  # show the error, because a cluster that is not read would have no findings
+                message = f"unexpected error in bevel-tui: {type(error).__name__}: {error}"
+                self.access = Access("broken", message, self.client.server if self.client else "")
+            finally:
+                if self.client is not None:
+                    client, self.client = self.client, None
+                    await client.close()
+            self.settled.set()
+            self._report_change()
+            await asyncio.sleep(wait)
+            wait = min(wait * 2, _LONGEST)
+
+    async def _watch_cluster(self, client: KubeClient) -> None:
+        """Watch the cluster until the connection fails. Raises ApiError."""
+        await self._inventories(client)
+        while True:
+            self._broken.clear()
+            self._refilter.clear()
+            self._refused.clear()
+            tasks = [asyncio.create_task(self._watch_kinds(client)), asyncio.create_task(self._read_details(client))]
+            tasks.append(asyncio.create_task(self._recheck_access(client)))
+            waits = [asyncio.create_task(self._broken.wait()), asyncio.create_task(self._refilter.wait())]
+            try:
+                await asyncio.wait([*tasks, *waits], return_when=asyncio.FIRST_COMPLETED)
+            finally:
+                for task in (*tasks, *waits):
+                    task.cancel()
+                ended = await asyncio.gather(*tasks, return_exceptions=True)
+            for error in ended:
+                if isinstance(error, Exception):
+                    raise error
+            if self._broken.is_set():
+                raise ApiError(0, "Unreachable", f"{client.server} is no longer responding")
+
+    async def _inventories(self, client: KubeClient) -> None:
+        """Read the networks that have records in the cluster. Missing permissions are not an error."""
+        try:
+            config_maps = await client.list("v1", "ConfigMap", HOME)
+        except ApiError as error:
+            if error.status not in {403, 404}:
+                raise
+            config_maps = []
+            if error.status == 403:
+                self.silent = f"you do not have permission to list its networks (ConfigMaps in namespace {HOME})"
+        histories = group_records(config_maps)
+        roles = {name: history.name_cluster(self.access.uid) for name, history in histories.items()}
+        self.roles = {name: role for name, role in roles.items() if role}
+        self._inventory(
+            {name: history.inventory[NETWORK_KEY] for name, history in histories.items() if history.inventory},
+            {name: dict(history.founding) for name, history in histories.items() if history.founding},
+        )
+        from bevel_tui.clusters.connect_clusters import simulation_of
+
+        simulation = await simulation_of(client)
+        self.simulated = simulation is not None
+        self.external_dns = simulation is not None and simulation.external_dns
+
+    async def _watch_kinds(self, client: KubeClient) -> None:
+        synced = {watched.kind: asyncio.Event() for watched in KINDS}
+        async with asyncio.TaskGroup() as group:
+            for watched in KINDS:
+                group.create_task(self._follow(client, watched, synced[watched.kind]))
+            await asyncio.gather(*(event.wait() for event in synced.values()))
+            self.limits = len(self._refused)
+            self.settled.set()
+            self._report_change()
+
+    async def _follow(self, client: KubeClient, watched: WatchedKind, synced: asyncio.Event) -> None:
+        """Watch one kind in all namespaces or, if that is not permitted, in each relevant namespace."""
+        try:
+            await self._watch_objects(client, watched, watched.place, synced)
+        except ApiError as error:
+            if error.status == 0:
+                self._broken.set()
+            elif error.status == 403 and watched.namespaced and not watched.place and self.namespaces:
+                await self._watch_each_namespace(client, watched, synced)
+            elif error.status == 404:
+                await self._until_defined(watched, synced)
+            elif error.status == 401:
+                self.access = describe_failed_access(error, client.server)
+                self._broken.set()
+            else:
+                self._refused[watched] = (watched.place, error.message)
+                self._objects.pop(watched.kind, None)
+                self._tuples.pop(watched.kind, None)
+        finally:
+            synced.set()
+            self._report_change()
+
+    async def _watch_each_namespace(self, client: KubeClient, watched: WatchedKind, synced: asyncio.Event) -> None:
+        """Watch a kind in every relevant namespace. If some of them may not be read, the kind is marked as incomplete."""
+        places = sorted(self.namespaces or ())
+        events = [asyncio.Event() for _ in places]
+        refusals: dict[str, str] = {}
+
+        async def one(place: str, event: asyncio.Event) -> None:
+            try:
+                await self._watch_objects(client, watched, place, event)
+            except ApiError as error:
+                if error.status == 0:
+                    self._broken.set()
+                elif error.status != 404:
+                    refusals[place] = error.message
+            finally:
+                event.set()
+
+        async with asyncio.TaskGroup() as group:
+            for place, event in zip(places, events, strict=True):
+                group.create_task(one(place, event))
+            await asyncio.gather(*(event.wait() for event in events))
+            if refusals:
+                self._refused[watched] = next(iter(refusals.items()))
+            if len(refusals) == len(places):
+                self._objects.pop(watched.kind, None)
+                self._tuples.pop(watched.kind, None)
+            synced.set()
+            self._report_change()
+
+    async def _until_defined(self, watched: WatchedKind, synced: asyncio.Event) -> None:
+        """Wait until the definition of an unknown kind exists, then start all watches again."""
+        self._objects.pop(watched.kind, None)
+        self._tuples.pop(watched.kind, None)
+        synced.set()
+        group = watched.api_version.partition("/")[0]
+        while True:
+            for definition in self._objects.get("CustomResourceDefinition", {}).values():
+                spec = get_spec(definition)
+                established = any(
+                    c.get("type") == "Established" and c.get("status") == "True"
+                    for c in get_status(definition).get("conditions") or ()
+                )
+                if spec.get("group") == group and (spec.get("names") or {}).get("kind") == watched.kind and established:
+                    self._refilter.set()
+                    return
+            await self._defined.wait()
+
+    async def _watch_objects(
+        self, client: KubeClient, watched: WatchedKind, place: str | None, synced: asyncio.Event
+    ) -> None:
+        objects = self._objects.setdefault(watched.kind, {})
+        fresh: set[tuple[str, str]] = set()
+        stream = client.watch(watched.api_version, watched.kind, place, metadata_only=watched.metadata_only)
+        async for change, obj in stream:
+            if change == "SYNCED":
+                for key in [key for key in objects if key not in fresh and place in {None, key[0]}]:
+                    del objects[key]  # deleted while the watch was interrupted
+                self._tuples.pop(watched.kind, None)
+                synced.set()
+                self._report_change()
+                continue
+            obj["kind"] = watched.kind
+            meta = obj["metadata"]
+            key = (str(meta.get("namespace") or ""), str(meta["name"]))
+            fresh.add(key)
+            if watched.kind == "ConfigMap" and key[0] == HOME and synced.is_set():
+                await self._inventories(client)
+            if watched.kind in {"Deployment", "StatefulSet"}:
+                is_changed = change != "DELETED" and has_manual_image(obj)
+                (self.manual_images.add if is_changed else self.manual_images.discard)((watched.kind, *key))
+            if change == "DELETED":
+                objects.pop(key, None)
+            elif self._is_relevant(watched.kind, key[0], obj):
+                objects[key] = reduce_object(obj)
+            else:
+                reduce_to_identity(obj)
+                if objects.pop(key, None) is None:
+                    continue
+            if synced.is_set():
+                self._tuples.pop(watched.kind, None)
+                if watched.kind in {"Pod", "Secret", "Ingress", "Host"}:
+                    self._details.set()
+                elif watched.kind == "CustomResourceDefinition":
+                    old_event, self._defined = self._defined, asyncio.Event()
+                    old_event.set()
+                self._report_change()
+
+    def _is_relevant(self, kind: str, place: str, obj: Object) -> bool:
+        if not place or self.namespaces is None or place in self.namespaces or kind == "Lease":
+            return True
+        if place == HOME and kind == "ConfigMap":  # the records of networks
+            return True
+        if place == _SYSTEM:  # the cluster's DNS and other services that all pods depend on
+            return kind in {"Deployment", "DaemonSet", "Service", "EndpointSlice"} or (
+                kind == "Pod" and _is_unready(obj)
+            )
+        if kind in PROGRAMS:  # programs that create DNS records or serve routes for all namespaces
+            meta = obj["metadata"]
+            app_name = (meta.get("labels") or {}).get("app.kubernetes.io/name")
+            return bool({meta["name"], app_name} & _FOR_ALL) or has_stopped_serving(obj)
+        # admission and conversion webhooks may run in any namespace, and routes there may use the same host names
+        return kind in {"EndpointSlice", "Service", *ROUTES}
+
+    # ------------------------------------------------------------ details
+
+    async def _recheck_access(self, client: KubeClient) -> None:
+        while True:
+            await asyncio.sleep(_SURVEY)
+            self.access = await measure_access(client)
+            if await self._can_read_again(client):
+                self._refilter.set()
+
+    async def _can_read_again(self, client: KubeClient) -> bool:
+        """Whether a kind that could not be read can be read now, because permissions were added."""
+        for watched, (place, _) in tuple(self._refused.items()):
+            with contextlib.suppress(ApiError):
+                await client.list(watched.api_version, watched.kind, place, fields="metadata.name=nothing")
+                return True
+        return False
+
+    async def _read_details(self, client: KubeClient) -> None:
+        """Read logs, Helm's descriptions, certificates and Vault's health whenever the snapshot requires it."""
+        await self.settled.wait()
+        due = 0.0
+        while True:
+            self._details.clear()
+            snapshot = self.snapshot(aged=60.0)
+            pods = snapshot.of("Pod")
+            updated = await self._logs.read(client, self._logs.wanted(pods))
+            updated |= await self._running.read(client, pods)
+            updated |= await self._read_helm_errors(client, snapshot)
+            updated |= await self._read_certificates(client, snapshot)
+            if time.monotonic() >= due:
+                due = time.monotonic() + _SURVEY
+                updated |= await self._read_vault_health(release_and_vault_details.list_vault_addresses(pods))
+            if updated:
+                self._report_change()
+            self._details_done.set()
+            await asyncio.sleep(0.2)
+            await wait_until_woken(_SURVEY, self._details)
+
+    async def _read_helm_errors(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
+        updated = False
+        for release in snapshot.releases:
+            secret = f"sh.helm.release.v1.{release.name}.v{release.revision}"
+            key = f"{release.namespace}/{secret}"
+            if release.status in {"deployed", "superseded"} or key in self._words:
+                continue
+            if release.status == "failed":
+                self._words[key] = await release_and_vault_details.read_helm_description(
+                    client, release.namespace, secret
+                )
+                updated = True
+        return updated
+
+    async def _read_certificates(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
+        certificate_secrets = release_and_vault_details.find_certificate_secrets(snapshot)
+        updated = False
+        for key in [key for key in self._certificates if key not in certificate_secrets]:
+            del self._certificates[key]
+            updated = True
+        limit = asyncio.Semaphore(container_logs.AT_ONCE)
+
+        async def one(key: str, place: str, secret: str) -> None:
+            async with limit:
+                certificates = await release_and_vault_details.read_certificates(client, place, secret)
+            if certificates is not None:
+                self._certificates[key] = certificates
+
+        unread = [(key, *place) for key, place in certificate_secrets.items() if key not in self._certificates]
+        await asyncio.gather(*(one(*each) for each in unread))
+        return updated or any(self._certificates.get(key) for key, *_ in unread)
+
+    async def _read_vault_health(self, addresses: dict[str, set[str]]) -> bool:
+        if self.simulated:
+            return False  # a simulated Vault's address does not respond; the logs of its pods show errors
+        health = await asyncio.gather(
+            *(release_and_vault_details.vault_health(address, namespaces) for address, namespaces in addresses.items())
+        )
+        last_vaults, self._vaults = self._vaults, {vault.address: vault for vault in health}
+        return last_vaults != self._vaults
+
+
+def _is_unready(pod: Object) -> bool:
+    """Whether a pod is unexpectedly not ready. Of the cluster's own pods, only these can explain a problem."""
+    status = get_status(pod)
+    ready = any(
+        condition.get("type") == "Ready" and condition.get("status") == "True"
+        for condition in status.get("conditions") or ()
+    )
+    return not ready and status.get("phase") != "Succeeded"

@@ -1,0 +1,261 @@
+"""Reduced manifests of the Besu charts, and the behaviour of their pods. Expected objects, placeholder charts and the
+sandbox use them.
+
+Names, hooks and inputs are those in hyperledger-besu/charts of Bevel v1.3.0.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+
+from bevel_tui.platforms.besu import allowlist, chain_rules, corrections, versions
+from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
+from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
+from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
+from bevel_tui.platforms.common import manifest_builders, shared_charts
+from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
+from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
+from bevel_tui.platforms.ethereum.expected.expected_objects import (
+    BESU,
+    ENTER_PEERS,
+    PEERS_AT_ONCE,
+    enode_address,
+    fullname,
+    tessera_name,
+)
+from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION, charts
+from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import tessera, tls
+from bevel_tui.platforms.ethereum.patch_names import (
+    CHAIN_RULES,
+    DIRECT_PEERS,
+    DROP_WS_MAPPING,
+    GAS_TARGET,
+    PATIENT_LIVENESS,
+    PEERS_VARIABLE,
+    SETTINGS_CHECKSUM,
+    STARTUP_PROBE,
+)
+from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, init_container, server_container
+from bevel_tui.records.steps import ReleaseStep
+
+__all__ = ["BEHAVIOURS", "VERSION"]
+
+BEHAVIOURS: dict[str, ChartBehaviour] = charts(
+    "besu",
+    container=r".+-besu",
+    node_player="besu-node",
+    further=(
+        init_container(r"besu-genesis-init|besu-node-.+-pre-install-hook", COPY_CONTAINER, 0.1, kind="Job"),
+        server_container(r"besu-node-{release}", allowlist.CONTAINER, 0.1),
+    ),
+)
+
+
+def manifests(step: ReleaseStep) -> tuple[Object, ...]:
+    """The objects of a Besu release. Raises KeyError for a chart of another platform."""
+    chart = Chart(step)
+    return shared_charts.with_placement(
+        {"besu-genesis": _make_genesis, "besu-node": _make_node}[step.chart](chart), chart
+    )
+
+
+# ---------------------------------------------------------------- besu-genesis
+
+
+def _make_genesis(chart: Chart) -> list[MutableObject]:
+    objects = ethereum.genesis(
+        chart,
+        BESU,
+        script=_genesis_script(chart),
+        handed={
+            "besu-peers": {"static-nodes.json": ChartFile("files/static-nodes.json")},
+            "besu-genesis": {"genesis.json": ChartFile("files/genesis.json")},
+            "besu-bootnodes": {"bootnodes-json": ChartFile("files/bootnodes.json"), "bootnodes-string": ""},
+        },
+        removed=("besu-genesis", "besu-peers"),
+        volumes=[manifest_builders.empty("generated-config")],
+    )
+    job = next(one for one in objects if one["metadata"]["name"] == "besu-genesis-init")
+    job["spec"]["template"]["spec"]["containers"][0]["env"][:0] = [
+        {"name": ADDRESS_VARIABLE + file.rpartition("/")[2].replace("-", "_"), "value": ChartFile(file)}
+        for file in sorted(chart.step.files)
+        if file.startswith(ADDRESS_FOLDER)
+    ]
+    return objects
+
+
+def _genesis_script(chart: Chart) -> list[str]:
+    if chart.on("settings.secondaryGenesis"):
+        return ["# Secondary Genesis, config maps are created from local files."]
+    additions = json.dumps(chart.value(ADDITIONS_VALUE))
+    return [
+        "# Primary Genesis",
+        ethereum.genesis_tool(chart),
+        *([f"jq --argjson additions '{additions}'"] if GENESIS_ADDITIONS in chart.step.patches else []),
+        "safeWriteSecret besu-node-validator-${i}",
+        f"enode://$pubkey@besu-node-validator-$i.{chart.namespace}:30303?discport=0",
+    ]
+
+
+# ---------------------------------------------------------------- besu-node
+
+
+def _make_node(chart: Chart) -> list[MutableObject]:
+    release, namespace = chart.release, chart.namespace
+    name = fullname("besu-node", release)
+    privacy = chart.on("tessera.enabled")
+    service, node_set = ethereum.service(chart, name), _node_set(chart, name, privacy)
+    if UNREADY_ADDRESSES in chart.step.patches:
+        service["spec"]["publishNotReadyAddresses"] = True
+    if allowlist.PEER_FILTER in chart.step.patches:
+        node_set["spec"]["template"]["spec"]["containers"].append(allowlist.build_filter("// peer_filter.js"))
+    if SETTINGS_CHECKSUM in chart.step.patches:
+        node_set["spec"]["template"]["metadata"]["annotations"] = {"checksum/config": _hash_settings(chart, privacy)}
+    objects = [
+        shared_charts.storage_class(chart),
+        manifest_builders.config_map(f"{name}-besu-config", namespace, {"config.toml": _config_toml(chart, privacy)}),
+        ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name)),
+        ethereum.key_hook(chart, name, _key_script(chart, name)),
+        service,
+        node_set,
+        *ethereum.routes(chart, name),
+    ]
+    if DROP_WS_MAPPING not in chart.step.patches:  # rendered for every provider
+        ws = {
+            "hostname": f"{release}ws.{chart.suffix}",
+            "prefix": "/",
+            "service": f"{name}.{namespace}:8546",
+            "allow_upgrade": ["websocket"],
+        }
+        objects += ethereum.rpc_mappings(chart, f"{name}-ws", ws)
+    if privacy:
+        objects += tessera(chart, BESU)
+    if chart.on("tls.enabled"):
+        objects += tls(chart, BESU)
+    return objects
+
+
+#: the chart's default, which does not contain Clique's interface
+_APIS = '["DEBUG","ETH", "ADMIN", "WEB3", "IBFT", "NET", "TRACE", "EEA", "PRIV", "QBFT", "PERM", "TXPOOL"]'
+
+
+def _list_apis(chart: Chart, interface: str) -> str:
+    apis = chart.text(f"node.besu.{interface}.api", _APIS)
+    if versions.NO_PRIVACY_APIS not in chart.step.patches:
+        return apis
+    return json.dumps([api for api in json.loads(apis) if api not in versions.PRIVACY_APIS])
+
+
+def _config_toml(chart: Chart, privacy: bool) -> str:
+    lines = [
+        'data-path="/data/besu"',
+        *(['data-storage-format="FOREST"'] if versions.FOREST in chart.step.patches else []),
+        'genesis-file="/etc/genesis/genesis.json"',
+        'node-private-key-file="/keys/nodekey"',
+        f"tx-pool-layer-max-capacity={chart.text('node.besu.txPool.maxCapacity', '12')}",
+        f"discovery-enabled={chart.text('node.besu.p2p.discovery', 'false')}",
+        'static-nodes-file="/config/static/static-nodes.json"',
+        *(allowlist.LOOPBACK_ONLY if allowlist.PEER_FILTER in chart.step.patches else ["p2p-port=30303"]),
+        "rpc-http-port=8545",
+        f"rpc-http-api={_list_apis(chart, 'rpc')}",
+        "rpc-ws-port=8546",
+        f"rpc-ws-api={_list_apis(chart, 'ws')}",
+    ]
+    if privacy:
+        lines.append(f'privacy-url="http://{tessera_name(chart.release)}.{chart.namespace}:9101"')
+        if versions.CURRENT_OPTIONS not in chart.step.patches:
+            lines.append("privacy-onchain-groups-enabled=false")
+    return "\n".join(lines) + "\n"
+
+
+def _hash_settings(chart: Chart, privacy: bool) -> str:
+    """A checksum that also covers the values for the lines of config.toml that `_config_toml` leaves out."""
+    sections = ("logging", "p2p", "rpc", "ws", "graphql", "http", "metrics", "metricsPush", "permissions")
+    settings = [chart.value(f"node.besu.{section}") for section in sections]
+    text = _config_toml(chart, privacy) + json.dumps(settings, sort_keys=True, default=str)
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def _key_script(chart: Chart, name: str) -> list[str]:
+    script = [
+        f"quorum-genesis-tool --members 1 --accountPassword {chart.text('node.besu.account.password', 'password')}",
+        f"safeWriteSecret {name} $FOLDER_PATH/member0",
+        f"jq --arg NEEDLE \"{chart.release}\" 'map(select(test($NEEDLE) | not))'",
+        f'NEEDLE="enode://$pubkey@"{enode_address(chart)}"?discport=0"',
+        "update_peers_configmap /tmp/enode",
+        *([ENTER_PEERS] if PEERS_AT_ONCE in chart.step.patches else []),
+    ]
+    if chart.on("node.isBootnode"):
+        script.append("update_bootnodes_configmap /tmp/enode")
+    return script
+
+
+def _cleanup_script(chart: Chart, name: str) -> list[str]:
+    script = [
+        f"jq --arg NEEDLE \"{chart.release}\" 'map(select(test($NEEDLE) | not))'",
+        f"kubectl delete configmap {name}-address --namespace {chart.namespace}",
+    ]
+    if chart.on("node.removeKeysOnDelete"):
+        script.append(f"deleteSecret {name}-keys")
+    return script
+
+
+def _start_script(chart: Chart, name: str) -> list[str]:
+    command = "exec /opt/besu/bin/besu --config-file=/etc/besu/config.toml"
+    lines = [f"export {PEERS_VARIABLE}=/tmp/static-nodes.json"] if DIRECT_PEERS in chart.step.patches else []
+    if CHAIN_RULES in chart.step.patches:
+        former, latest, withdraw_at = (chart.text(f"chainRules.{name}") for name in ("former", "latest", "withdrawAt"))
+        lines.append(chain_rules.format_call(former, latest, withdraw_at, "/data/besu"))
+    if GAS_TARGET in chart.step.patches:
+        lines.append(f"export BESU_TARGET_GAS_LIMIT={chart.text('gasTarget')}")
+    if versions.CURRENT_OPTIONS in chart.step.patches:
+        return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", *lines, command]
+    return [*lines, f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]
+
+
+def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
+    release = chart.release
+    image = f"{chart.text('image.besu.repository', 'hyperledger/besu')}:{chart.text('image.besu.tag', '23.10.2')}"
+    environment: list[MutableObject] = []
+    if chart.on("node.usesBootnodes"):
+        reference = {"name": "besu-bootnodes", "key": "bootnodes-string"}
+        environment.append({"name": "BESU_BOOTNODES", "valueFrom": {"configMapKeyRef": reference}})
+    has_changes = CHAIN_RULES in chart.step.patches
+    confirmation = {"name": "chain-rules", "secret": {"secretName": chart.text("chainRules.secret"), "optional": True}}
+    besu = manifest_builders.container(
+        f"{release}-besu",
+        image,
+        script=_start_script(chart, name),
+        env=environment,
+        mounts={
+            "besu-keys": "/keys",
+            **({"tessera-keys": "/tessera"} if privacy else {}),
+            **({"chain-rules": chain_rules.CONFIRMATION_FOLDER} if has_changes else {}),
+            "genesis": "/etc/genesis",
+            "static-nodes": "/config/static",
+            "besu-config": "/etc/besu",
+            "data": "/data/besu",
+        },
+        ports={"json-rpc": 8545, "ws": 8546, "graphql": 8547, "rlpx": 30303, "metrics": 9545},
+    )
+    if PATIENT_LIVENESS in chart.step.patches:
+        besu["livenessProbe"] = dict(corrections.LIVENESS)
+    if STARTUP_PROBE in chart.step.patches:
+        besu["startupProbe"] = dict(corrections.STARTUP)
+    return ethereum.node_set(
+        chart,
+        BESU,
+        name,
+        besu,
+        [
+            *([confirmation] if has_changes else []),
+            manifest_builders.from_config_map("genesis", "besu-genesis", "genesis.json"),
+            manifest_builders.from_config_map("static-nodes", "besu-peers", "static-nodes.json"),
+            manifest_builders.from_config_map("besu-config", f"{name}-besu-config"),
+            manifest_builders.from_secret("besu-keys", f"{name}-keys"),
+            *([manifest_builders.from_secret("tessera-keys", f"{tessera_name(release)}-keys")] if privacy else []),
+        ],
+    )

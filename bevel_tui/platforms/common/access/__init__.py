@@ -1,0 +1,1 @@
+"""What a platform gets to read its ledger and to call contracts."""

@@ -1,0 +1,1 @@
+"""Checks of Tessera, the manager of private transactions."""

@@ -1,0 +1,156 @@
+"""The behaviour of the pods in Bevel's Fabric charts (v1.3.0, chart versions 1.1.0).
+
+`seconds` are nominal: long enough to show the order of events, short enough for a rehearsal.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
+from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
+from bevel_tui.platforms.fabric.expected.chaincode_pods import CHAINCODE
+from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
+from bevel_tui.records.pod_behaviour import (
+    ChartBehaviour,
+    Consensus,
+    Leadership,
+    ServedPort,
+    describe_pods,
+    init_container,
+    job_container,
+    server_container,
+)
+
+VERSION = "1.1.0"
+
+#: the error of an orderer whose blocks the Raft leader remembers (go.etcd.io/etcd/raft: log.go, commitTo)
+BEHIND = r"tocommit\(\d+\) is out of range"
+#: the Secret with an orderer's or peer's TLS certificate and key
+NODE_TLS = ("{release}-tls", "servercrt", "serverkey")
+CA_TLS = ("fabric-ca-server-certs", "tls.crt", "tls.key")
+
+#: fabric-catools, alias certs: enrols the node at its CA; the original script hides failures
+CERTS = (
+    init_container(r"{release}-certs-job", COPY_CONTAINER, 0.05, kind="Job"),
+    job_container(r"{release}-certs-job", r"generate-certs", 1.5, "fabric-certs"),
+    job_container(r"{release}-certs-cleanup", r"delete-secrets", 0.3, "fabric-certs-cleanup"),
+)
+
+#: fabric-cli, alias peer: a shell beside a peer
+CLI = (
+    init_container(
+        r"{release}-cli",
+        r"certificates-init",
+        0.2,
+        kind="Deployment",
+        waits_for=("admin-msp", "admin-tls"),
+        patience=300.0,
+    ),
+    server_container(r"{release}-cli", r"cli", 0.3, kind="Deployment"),
+)
+
+GRPC_WEB = ServedPort(7443, "tls", tls=NODE_TLS)
+
+BEHAVIOURS: dict[str, ChartBehaviour] = {
+    "fabric-ca-server": describe_pods(
+        VERSION,
+        init_container(r"fabric-ca-server-{release}", COPY_CONTAINER, 0.05),
+        init_container(r"fabric-ca-server-{release}", r"ca-certs-init", 0.5, "fabric-ca"),
+        init_container(r"fabric-ca-server-{release}", SETTING_CONTAINER, 0.05, "fabric-ca-passwords"),
+        server_container(
+            r"fabric-ca-server-{release}",
+            r"ca",
+            1.0,
+            ServedPort(7054, "fabric-ca", tls=CA_TLS),
+            ServedPort(9443, "fabric-operations"),
+            player="fabric-ca-server",
+        ),
+        job_container(r"fabric-ca-server-cleanup", r"delete-secrets", 0.3, "fabric-ca-cleanup"),
+        *VAULT_MGMT,
+    ),
+    "fabric-orderernode": describe_pods(
+        VERSION,
+        *CERTS,
+        init_container(r"fabric-orderernode-{release}", r"kafka-healthcheck", 0.1),
+        init_container(
+            r"fabric-orderernode-{release}",
+            r"certificates-init",
+            0.2,
+            waits_for=("{release}-tls", "{release}-msp"),
+            patience=300.0,
+        ),
+        # the log of consensus: fabric, orderer/consensus/etcdraft/chain.go
+        server_container(
+            r"fabric-orderernode-{release}",
+            r"fabric-orderer",
+            1.0,
+            ServedPort(7050, "grpc", tls=NODE_TLS),
+            ServedPort(7055, "tls", tls=NODE_TLS),
+            ServedPort(9443, "fabric-operations"),
+            player="fabric-orderer",
+            consensus=Consensus(
+                r".*Raft leader changed: \d+ -> [1-9].*",
+                "INFO 05d Raft leader changed: 0 -> 1 channel=all node=1",
+                lost=BEHIND,
+                leadership=Leadership(
+                    held=r"(?:Start accepting requests as Raft leader|Created block \[).* channel=(\S+)",
+                    changed=r"Raft leader changed: .* channel=(\S+)",
+                ),
+            ),
+        ),
+        server_container(r"fabric-orderernode-{release}", r"grpc-web", 0.2, GRPC_WEB),
+    ),
+    "fabric-peernode": describe_pods(
+        VERSION,
+        *CERTS,
+        init_container(
+            r"fabric-peernode-{release}",
+            r"certificates-init",
+            0.2,
+            waits_for=("{release}-tls", "{release}-msp"),
+            patience=300.0,
+        ),
+        server_container(r"fabric-peernode-{release}", r"couchdb", 0.3, ServedPort(5984, "http")),
+        server_container(r"fabric-peernode-{release}", r"grpc-web", 0.2, GRPC_WEB),
+        # the container has the release's name
+        server_container(
+            r"fabric-peernode-{release}",
+            r".+",
+            1.0,
+            ServedPort(7051, "grpc", tls=NODE_TLS),
+            ServedPort(7053, "tcp"),
+            ServedPort(9443, "fabric-operations"),
+            player="fabric-peer",
+            endorser_line="Started peer with ID",  # fabric, internal/peer/node/start.go
+        ),
+        *CLI,
+    ),
+    "fabric-genesis": describe_pods(
+        VERSION,
+        init_container(r"{release}-job", COPY_CONTAINER, 0.05, kind="Job"),
+        job_container(r"{release}-job", r"generate-artifacts", 2.0, "fabric-genesis"),
+        # excludes the clean-up Jobs of the CA and of the enrolments, whose containers have the same name
+        job_container(
+            r"(?P<release>(?!fabric-ca-server-cleanup)(?!.+-certs-cleanup).+)-cleanup",
+            r"delete-secrets",
+            0.3,
+            "fabric-genesis-cleanup",
+        ),
+    ),
+    "fabric-osnadmin-channel-create": describe_pods(
+        VERSION,
+        init_container(r"channel-create-{release}", r"certificates-init", 0.2, kind="Job"),
+        job_container(r"channel-create-{release}", r"createchannel", 1.0, "fabric-osnadmin"),
+    ),
+    "fabric-channel-create": describe_pods(
+        VERSION,
+        init_container(r"createchannel-{release}", r"certificates-init", 0.2, kind="Job"),
+        job_container(r"createchannel-{release}", r"createchannel", 1.0, "fabric-create"),
+    ),
+    "fabric-channel-join": describe_pods(
+        VERSION,
+        init_container(r"(?:joinchannel|anchorpeer)-{release}", r"certificates-init", 0.1, kind="Job"),
+        job_container(r"joinchannel-{release}", r"joinchannel", 0.8, "fabric-join"),
+        job_container(r"(?:joinchannel|anchorpeer)-{release}", r"anchorpeer", 0.6, "fabric-anchor"),
+    ),
+    **CHAINCODE,
+}

@@ -1,1 +1,0 @@
-"""What only the sandbox needs of this platform. No other part of the product imports it."""

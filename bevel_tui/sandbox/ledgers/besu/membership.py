@@ -1,0 +1,116 @@
+"""The simulated Jobs of `besu.membership_chart`: announce_nodes.sh and admit_nodes.sh."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from bevel_tui.platforms.besu.membership_chart import NODES_KEY
+from bevel_tui.sandbox.ledgers.ethereum.programs import ask_node
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+_PAUSE = 2.0
+
+Node = dict[str, Any]
+
+
+def _call(context: PodContext, url: str, method: str, *params: object) -> Any:
+    reply = ask_node(context, url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)})
+    return (reply or {}).get("result")
+
+
+async def _read_text(context: PodContext, name: str, key: str, default: str = "") -> str:
+    return (await context.read("ConfigMap", name, quiet=True) or {}).get(key, b"").decode() or default
+
+
+async def _apply(context: PodContext, name: str, nodes: list[Node], *marks: str) -> None:
+    data = {NODES_KEY: json.dumps(nodes), **dict.fromkeys(marks, "yes")}
+    if await context.read("ConfigMap", name, quiet=True) is None:
+        await context.write("ConfigMap", name, data)
+    else:
+        await context.replace(name, data)
+
+
+async def _describe_nodes(context: PodContext) -> list[Node] | None:
+    peers = json.loads(await _read_text(context, "besu-peers", "static-nodes.json", "[]"))
+    nodes = []
+    for node in json.loads(context.env["NODES"]):
+        address = await _read_text(context, node["addressMap"], "address")
+        enode = next((peer for peer in peers if f"@{node['host']}:" in peer), None)
+        if node["isWanted"] and not (address and enode):
+            return None
+        if address:
+            nodes.append({"name": node["name"], "address": f"0x{address.removeprefix('0x')}", "enode": enode})
+    return nodes
+
+
+async def announce(context: PodContext) -> None:
+    """Write the organization's nodes into a ConfigMap, after the validators among them have the ledger."""
+    await context.tell("Waiting for the keys of the nodes.")
+    while (nodes := await _describe_nodes(context)) is None:
+        await context.world.clock.sleep(_PAUSE)
+    for url in context.env.get("SYNCED_URLS", "").split():
+        await context.tell(f"Waiting until {url} has the ledger. It must reach the p2p ports of the founder's nodes.")
+        while _call(context, url, "eth_blockNumber") in (None, "0x0"):
+            await context.world.clock.sleep(_PAUSE)
+    await _apply(context, context.env["ANNOUNCEMENT"], nodes, context.env["SET_NAME"])
+
+
+async def _list_nodes(context: PodContext) -> list[Node]:
+    known = json.loads(await _read_text(context, context.env["KNOWN"], NODES_KEY, "[]"))
+    wanted, others = [], []
+    for source in json.loads(context.env["SOURCES"]):
+        announced = {node["name"]: node for node in json.loads(context.env[source["variable"]] or "[]")}
+        if missing := [name for name in source["hosts"] if name not in announced]:
+            raise context.fail(f"jq: error: no organization has announced {', '.join(missing)}")
+        wanted += [{**announced.pop(name), "isWanted": True} for name in source["hosts"]]
+        others += [{**node, "enode": None} for node in announced.values()]
+    unwanted = [{**node, "isWanted": False} for node in (*others, *known)]
+    return list({node["address"]: node for node in (*unwanted, *wanted)}.values())
+
+
+async def _store_nodes(context: PodContext, nodes: list[Node], pending: list[Node]) -> bool:
+    kept = [node for node in nodes if node["isWanted"] or node in pending]
+    keys = {node["enode"].partition("@")[0] for node in nodes if node["enode"]}
+
+    def enter_peers(data: dict[str, str]) -> dict[str, str]:
+        others = {peer for peer in json.loads(data["static-nodes.json"]) if peer.partition("@")[0] not in keys}
+        return {
+            **data,
+            "static-nodes.json": json.dumps(sorted(others | {node["enode"] for node in kept if node["enode"]})),
+        }
+
+    if not await context.edit("besu-peers", enter_peers):
+        return False
+    await _apply(context, context.env["KNOWN"], kept)
+    return True
+
+
+async def admit(context: PodContext) -> None:
+    """Let the organization's nodes connect and vote, until the validators are those of the preset."""
+    nodes, urls, vote = await _list_nodes(context), context.env["URLS"].split(), context.env.get("VOTE_METHOD")
+    stored = None
+    while True:
+        answers = (_call(context, url, context.env["LIST_METHOD"], "latest") for url in urls)
+        validators = next(filter(None, answers), None)
+        pending = [
+            node
+            for node in nodes
+            if (vote or not node["isWanted"])
+            and (validators is None or (node["address"] in validators) != node["isWanted"])
+        ]
+        if pending != stored and await _store_nodes(context, nodes, pending):
+            stored = pending
+            changes = ", ".join(f"{'add' if node['isWanted'] else 'remove'} {node['name']}" for node in pending)
+            count = f"{len(nodes) - len(pending)} of {len(nodes)}"
+            waiting = f"Waiting for votes, one in each block: {count} nodes are settled. Still to {changes}."
+            await context.tell(waiting if pending else "The nodes are those of the preset.")
+        for url in urls:
+            for node in nodes:
+                if node["isWanted"]:
+                    _call(context, url, "admin_addPeer", node["enode"])
+                if vote:
+                    _call(context, url, vote, node["address"], node["isWanted"])
+        if stored == []:
+            return
+        await context.world.clock.sleep(_PAUSE)

@@ -1,0 +1,267 @@
+"""Simulated containers of the Besu charts: the genesis Job, the nodes' hooks, and their start (besu-genesis,
+besu-node)."""
+
+from __future__ import annotations
+
+import json
+import re
+import secrets
+import tomllib
+from typing import Any
+
+from bevel_tui.platforms.besu.founding import ADDRESS_VARIABLE
+from bevel_tui.platforms.ethereum.expected.expected_objects import ENTER_PEERS
+from bevel_tui.platforms.ethereum.ledger import ledger_script
+from bevel_tui.sandbox.ledgers.besu import confirmation, membership, release_refusals
+from bevel_tui.sandbox.ledgers.common import jobs
+from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
+from bevel_tui.sandbox.ledgers.ethereum.programs import (
+    NodeKey,
+    enter_peers,
+    extra_data,
+    new_key,
+    parse_integer,
+    read_enode_address,
+    read_option,
+    read_password,
+)
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+
+async def genesis(context: PodContext) -> None:
+    """generate-genesis: create genesis, validators' keys and static nodes. A secondary genesis creates nothing."""
+    await vault_token(context)
+    if "--consensus " not in context.args:
+        context.log("Secondary Genesis, config maps are created from local files.")
+        context.log("Completed ...")
+        return
+    context.log("Primary Genesis, Creating config ...")
+    consensus = read_option(context, "consensus", "qbft")
+    if consensus not in {"qbft", "ibft", "ibft2", "clique"}:
+        raise context.fail(f"Invalid values: Argument: consensus, Given: {consensus!r}, Choices: qbft, ibft, clique")
+    count = parse_integer(read_option(context, "validators", "4"), 4)
+    keys = [new_key() for _ in range(count)]
+    document = _make_genesis(context, consensus, keys)
+    if additions := re.search(r"--argjson additions '([^']*)'", context.args):
+        _merge_objects(document, json.loads(additions[1]))
+    context.log("Creating bootnodes configmap in k8s ...")
+    await context.write("ConfigMap", "besu-bootnodes", {"bootnodes-json": "[]\n"})
+    context.log("Creating genesis configmap in k8s ...")
+    if await context.read("ConfigMap", "besu-genesis") is None:
+        await context.write("ConfigMap", "besu-genesis", {"genesis.json": json.dumps(document, indent=2)})
+    context.log("Creating validator secrets in k8s ...")
+    nodes = []
+    for number, key in enumerate(keys, start=1):
+        name = f"besu-node-validator-{number}"
+        # the genesis Job writes `accountAdddress`, with three d
+        await context.write(
+            "Secret",
+            f"{name}-keys",
+            _make_secret_data(key, read_password(context, "accountPassword"), "accountAdddress"),
+        )
+        await context.write("ConfigMap", f"{name}-address", {"address": key.address})
+        nodes.append(f"enode://{key.public}@{name}.{context.namespace}:30303?discport=0")
+    if await context.read("ConfigMap", "besu-peers") is None:
+        await context.write("ConfigMap", "besu-peers", {"static-nodes.json": json.dumps(nodes, indent=2)})
+    context.log("Completed ...")
+
+
+def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, Any]:
+    bft = {
+        "blockperiodseconds": parse_integer(read_option(context, "blockperiod", "10"), 10),
+        "epochlength": parse_integer(read_option(context, "epochLength", "30000"), 30000),
+    }
+    if consensus != "clique":
+        bft["requesttimeoutseconds"] = parse_integer(read_option(context, "requestTimeout", "20"), 20)
+    name = {"ibft": "ibft2"}.get(consensus, consensus)
+    other_validators = [address for name, address in context.env.items() if name.startswith(ADDRESS_VARIABLE)]
+    balance = "90000000000000000000000"
+    accounts = [*(new_key().address for _ in keys), *re.findall(r"--arg address (0x[0-9a-fA-F]{40})", context.args)]
+    return {
+        "nonce": "0x0",
+        "timestamp": "0x58ee40ba",
+        "extraData": extra_data(name, [*(key.address for key in keys), *other_validators]),
+        "gasLimit": read_option(context, "gasLimit", "0x1fffffffffffff"),
+        "gasUsed": "0x0",
+        "difficulty": read_option(context, "difficulty", "0x1"),
+        "mixHash": "0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365",
+        "coinbase": read_option(context, "coinbase", f"0x{'0' * 40}"),
+        "alloc": {account.removeprefix("0x"): {"balance": balance} for account in accounts},
+        "config": {
+            "chainId": parse_integer(read_option(context, "chainID", "1337"), 1337),
+            "berlinBlock": 0,
+            "londonBlock": 0,
+            "zeroBaseFee": True,
+            name: bft,
+            "contractSizeLimit": 2147483647,
+        },
+    }
+
+
+def _merge_objects(target: dict[str, Any], additions: dict[str, Any]) -> None:
+    """Merge like jq's operator ``*``."""
+    for key, addition in additions.items():
+        if isinstance(addition, dict) and isinstance(target.get(key), dict):
+            _merge_objects(target[key], addition)
+        else:
+            target[key] = addition
+
+
+def _make_secret_data(key: NodeKey, password: str, address_key: str) -> dict[str, str]:
+    account = new_key()
+    keystore = {"address": account.address, "id": secrets.token_hex(16), "version": 3, "crypto": {}}
+    return {
+        "nodekey": key.private,
+        "nodekey.pub": key.public,
+        "enode": key.public,
+        "accountPrivate.key": f"0x{account.private}",
+        "accountPassword": password,
+        "accountKeystore": json.dumps(keystore),
+        address_key: f"0x{account.address}",
+    }
+
+
+# ---------------------------------------------------------------- nodes
+
+
+async def node_keys(context: PodContext) -> None:
+    """The pre-install hook: create keys unless they exist, and add this node to besu-peers.
+
+    The hook first deletes every entry that matches the release's name as a regular expression, so ``validator-1``
+    also deletes ``validator-10``. It changes the ConfigMap without a lock.
+    """
+    await vault_token(context)
+    name = f"besu-node-{context.release}"
+    context.log(f"{name} pre-install hook ...")
+    context.log("Nodekey generation ...")
+    key = new_key()
+    context.log(f"Creating {name} secrets in k8s ...")
+    if await context.read("ConfigMap", f"{name}-address") is None:
+        context.log("Creating configmap for node address")
+        await context.write("ConfigMap", f"{name}-address", {"address": key.address})
+    secret_data = await context.read("Secret", f"{name}-keys")
+    if secret_data is None:
+        await context.write(
+            "Secret",
+            f"{name}-keys",
+            _make_secret_data(key, read_password(context, "accountPassword"), "accountAddress"),
+        )
+        public = key.public
+    else:
+        public = secret_data.get("enode", b"").decode()
+    entry = f"enode://{public}@{read_enode_address(context)}"
+    if ENTER_PEERS in context.args:
+        await enter_peers(context, "besu-peers", f"{entry}?discport=0")
+    else:
+        await _update_peers(context, f"{entry}?discport=0")
+    if "update_bootnodes_configmap /tmp" in context.args:
+        await _update_bootnodes(context, entry)
+    context.log("Pre-install hook completed")
+
+
+async def _update_peers(context: PodContext, entry: str) -> None:
+    configmap_data = await context.read("ConfigMap", "besu-peers")
+    if configmap_data is None:
+        await context.write("ConfigMap", "besu-peers", {"static-nodes.json": "[]\n"})
+        configmap_data = {"static-nodes.json": b"[]"}
+    context.log("updating besu-peers...")
+    other_nodes = list_other_nodes(context, configmap_data.get("static-nodes.json", b""))
+    await context.replace("besu-peers", {"static-nodes.json": json.dumps(sorted({*other_nodes, entry}), indent=2)})
+
+
+async def _update_bootnodes(context: PodContext, entry: str) -> None:
+    configmap_data = await context.read("ConfigMap", "besu-bootnodes")
+    if configmap_data is None:
+        await context.write("ConfigMap", "besu-bootnodes", {"bootnodes-json": "[]\n", "bootnodes-string": ""})
+        configmap_data = {"bootnodes-json": b"[]"}
+    context.log("updating besu-bootnodes...")
+    nodes = sorted({*list_other_nodes(context, configmap_data.get("bootnodes-json", b"")), entry})
+    await context.replace(
+        "besu-bootnodes", {"bootnodes-json": json.dumps(nodes, indent=2), "bootnodes-string": ",".join(nodes)}
+    )
+
+
+def list_other_nodes(context: PodContext, raw: bytes) -> list[str]:
+    """The entries of a node list that do not match the release's name as a regular expression, like jq's test."""
+    try:
+        nodes = json.loads(raw or b"[]")
+    except ValueError:
+        raise context.fail("parse error: Invalid numeric literal", 4) from None
+    return [node for node in nodes if not re.search(context.release, node)]
+
+
+async def node_cleanup(context: PodContext) -> None:
+    """The pre-delete hook: delete this node's entries. The keys are deleted only if the chart's values require it."""
+    name = f"besu-node-{context.release}"
+    context.log(f"{name} Pre Delete hook ...")
+    for configmap, key in (("besu-peers", "static-nodes.json"), ("besu-bootnodes", "bootnodes-json")):
+        configmap_data = await context.read("ConfigMap", configmap)
+        list_name = configmap.removeprefix("besu-")
+        if configmap_data is None:
+            context.log(f"No {list_name} found, nothing to do...")
+            continue
+        context.log(f"{configmap} found, deleting {name}...")
+        nodes = list_other_nodes(context, configmap_data.get(key, b""))
+        data = {key: json.dumps(nodes, indent=2)}
+        if configmap == "besu-bootnodes":
+            data["bootnodes-string"] = ",".join(nodes)
+        await context.replace(configmap, data)
+        if configmap == "besu-peers":
+            context.log("Deleting node address configmap... ")
+            await context.remove("ConfigMap", f"{name}-address")
+    if re.search(r"deleteSecret\s+\S+-keys", context.args):
+        await context.remove("Secret", f"{name}-keys")
+    context.log("Completed")
+
+
+#: options of config.toml with whole numbers, with the type in Besu's error message for another value
+_WHOLE_NUMBERS = {
+    "tx-pool-layer-max-capacity": "a long",
+    "p2p-port": "an int",
+    "rpc-http-port": "an int",
+    "rpc-ws-port": "an int",
+    "max-peers": "an int",
+}
+
+
+def refusal(config: str, genesis: str) -> str | None:
+    """Besu's error message for an invalid configuration. None if Besu starts. [besu, TomlConfigFileDefaultProvider]"""
+    try:
+        options = tomllib.loads(config)
+    except tomllib.TOMLDecodeError as error:
+        return f"Invalid TOML configuration: {error}"
+    if "tx-pool-max-size" in options and str(options.get("tx-pool", "layered")).lower() == "layered":
+        return "Could not use legacy transaction pool options with layered implementation"  # [TransactionPoolOptions]
+    for name, type_name in _WHOLE_NUMBERS.items():
+        if not isinstance(options.get(name, 0), int):
+            written = re.search(rf"^{name}\s*=\s*(\S+)", config, re.MULTILINE)
+            return f"Invalid value for option '--{name}': '{written and written[1]}' is not {type_name}"
+    try:
+        json.loads(genesis)
+    except ValueError:
+        return "Invalid genesis file"
+    return None
+
+
+async def start(context: PodContext) -> None:
+    """besu: read the configuration, and fail if it is invalid."""
+    problem = refusal(context.text("/etc/besu/config.toml"), context.text("/etc/genesis/genesis.json"))
+    problem = problem or release_refusals.find_refusal(context)
+    if problem is not None:
+        raise context.fail(f"{problem}\n\nTo display full help:\nbesu [COMMAND] --help")
+
+
+#: by the names in the charts' tables of pods
+CONTAINERS = {
+    **programs.CONTAINERS,
+    f"role {ledger_script.ROLE}": ledger_pod.tell_ledger,
+    "besu-node": start,
+    "besu-announce": membership.announce,
+    "besu-admit": membership.admit,
+    "besu-confirm": confirmation.confirm,
+    "besu-genesis": genesis,
+    "besu-node-keys": node_keys,
+    "besu-node-cleanup": node_cleanup,
+    "besu-genesis-cleanup": jobs.delete_named_objects,
+}

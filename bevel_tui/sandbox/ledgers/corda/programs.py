@@ -1,0 +1,421 @@
+"""Simulated containers of open-source Corda: keys, certificates, registration, and the start of a node.
+
+Key stores do not have Java's format. They contain real certificates, but no private keys, because no later step reads
+them.
+"""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import re
+from datetime import UTC, datetime
+from string import Template
+
+from cryptography import x509
+
+from bevel_tui.platforms.corda.rules import find_name_problem
+from bevel_tui.sandbox.ledger_certificates import (
+    create_authority,
+    issue_certificate,
+    make_subject,
+    self_signed,
+    signed_by,
+)
+from bevel_tui.sandbox.ledgers.common import jobs
+from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.corda.services import Zones, key_store, root_in
+from bevel_tui.sandbox.workloads.fake_containers import PodContext, request
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+
+#: validity in days with ``openssl req -x509`` by default
+DAYS = 30
+#: validity in days of the certificates of the services' database, and of a node's first one
+_YEAR = 365
+_TRIES, _PAUSE = 10, 5.0
+#: number of repeated requests for the truststore by the patched hook, and the seconds between them
+_DOWNLOADS, _DOWNLOAD_PAUSE = 59, 5.0
+
+
+def certificate_subject(context: PodContext, file: str) -> str:
+    """The ``-subj`` of the command that makes a certificate file."""
+    for line in context.args.splitlines():
+        match = re.search(r"-subj '([^']*)'", line)
+        if match and re.search(rf"-out {re.escape(file)}(?:\s|$)", line):
+            return match.group(1)
+    raise context.fail(f"no command makes {file}")
+
+
+def certificate_days(context: PodContext, file: str) -> int:
+    """The lifetime in days that the command for a certificate file gives."""
+    match = re.search(rf"-days (\d+) .*-out {re.escape(file)}(?:\s|$)", context.args, re.MULTILINE)
+    if match is None:
+        raise context.fail(f"no command makes {file}")
+    return int(match.group(1))
+
+
+# ---------------------------------------------------------------- certificates for the gateway
+
+
+async def tls_certs(context: PodContext) -> None:
+    """corda-certs-gen: create self-signed certificates, one for each Secret, and keep existing Secrets."""
+    await vault_token(context)
+    host = context.env.get("EXTERNAL_URL", "")
+    match = re.search(r"openssl req -x509 -days (\d+)", context.args)
+    days = int(match.group(1)) if match else DAYS
+    names = {"ambassador": [host, *re.findall(r"DNS\.[23] = ([A-Za-z0-9.-]+)", context.args)]}
+    first, _, suffix = host.partition(".")
+    for service_name in ("doorman", "nms"):
+        names[service_name] = [f"{first}-{service_name}.{suffix}"]
+    secret_files = re.findall(
+        r"kubectl create secret tls --namespace \S+ (\S+)[\s\\]+--cert=\S*?(\w+)\.crt", context.args
+    )
+    for secret, file in secret_files:
+        for name in names[file]:
+            if len(name) > 64:  # the limit for common names; openssl creates no certificate
+                raise context.fail(
+                    f'string too long:maxsize=64\nerror: open {file}.crt: no such file or directory: "{name}"'
+                )
+        if await context.read("Secret", secret) is None:
+            certificate, key = self_signed(names[file][0], names[file], days, context.world.certificate_age)
+            await context.write("Secret", secret, {"tls.crt": certificate, "tls.key": key}, "kubernetes.io/tls")
+    context.log("Done creating certificates, now store as secrets in k8s")
+
+
+# ---------------------------------------------------------------- network service
+
+
+async def network_keys(context: PodContext) -> None:
+    """The hook of the network service: create the certificates of the root, doorman, network map and database."""
+    await vault_token(context)
+    if not context.files.get("/home/openssl.conf"):
+        raise context.fail("Can't open /home/openssl.conf for reading, No such file or directory")
+    secret = f"{context.release}-certs"
+    if await context.read("Secret", secret, quiet=True) is not None:
+        return
+    context.log(f"Creating certificates for {context.release} ...")
+    age = context.world.certificate_age
+    days = certificate_days(context, "cordarootca.pem")
+    root, root_key = create_authority(make_subject(certificate_subject(context, "cordarootca.pem")), (), days, age=age)
+    days = certificate_days(context, "cordadoormanca.pem")
+    doorman, _ = issue_certificate(make_subject("", "Corda Doorman CA"), (), root, root_key, days, age=age)
+    days = certificate_days(context, "cordanetworkmap.pem")
+    network_map, _ = issue_certificate(make_subject("", "Network Map"), (), root, root_key, days, age=age)
+    # in an older network, the certificates of the database were renewed each year
+    name, age = make_subject(certificate_subject(context, "mongoCA.crt")), age % _YEAR
+    database_ca, database_ca_key = create_authority(name, (), _YEAR, age=age)
+    database, database_key = issue_certificate(name, (), database_ca, database_ca_key, _YEAR, age=age)
+    await context.write(
+        "Secret",
+        secret,
+        {
+            "nmskeystore": key_store(network_map, name="nms"),
+            "doormankeystore": key_store(doorman, name="doorman"),
+            "rootcakeystore": key_store(root, name="root"),
+            "rootcacert": root,
+            "rootcakey": root_key,
+            "mongodb.pem": base64.b64encode(database_key + database),
+            "mongoCA.crt": base64.b64encode(database_ca),
+        },
+    )
+    context.log("Completed ...")
+
+
+async def database(context: PodContext) -> None:
+    """mongod: it does not start with an expired certificate (mongodb/mongo: ssl_manager_openssl.cpp)."""
+    certificate = _decode_pem(context.files.get("/certs/mongodb.pem", b""))
+    if certificate and x509.load_pem_x509_certificate(certificate).not_valid_after_utc < datetime.now(UTC):
+        raise context.fail("The provided SSL certificate is expired or not yet valid.")
+
+
+async def service(context: PodContext) -> None:
+    """Doorman and network map: they connect to the database and verify its certificate."""
+    trust = _decode_pem(context.files.get("/certs/mongoCA.crt", b""))
+    if not context.files.get("/secret/tls.crt"):
+        return
+    host = f"{context.env.get('DB_URL', '')}.{context.namespace}.svc"
+    for _ in range(_TRIES):
+        try:
+            component = in_cluster(context.world, context.site, host, 27017)
+        except Unreachable:
+            await context.world.clock.sleep(_PAUSE)
+            continue
+        if (
+            component is not None
+            and component.certificate is not None
+            and not signed_by(_decode_pem(component.certificate), trust)
+        ):
+            raise context.fail(
+                "MongoSocketWriteException: PKIX path validation failed: Path does not chain with any of the trust anchors"
+            )
+        return
+    raise context.fail("com.mongodb.MongoTimeoutException: Timed out after 30000 ms while waiting to connect")
+
+
+def _decode_pem(value: bytes) -> bytes:
+    """A value that Bevel's hook encodes with base64."""
+    return base64.b64decode(value)
+
+
+# ---------------------------------------------------------------- nodes
+
+
+async def node_keys(context: PodContext) -> None:
+    """The hook of a node: create its keys, and download the network's root certificate from the network map.
+
+    Bevel's script ignores the exit code of wget. After a failure, the truststore is an empty file, and only the
+    registration fails. The patched script repeats the request, and replaces a Secret with an empty truststore.
+    """
+    await vault_token(context)
+    secret = f"{context.release}-certs"
+    is_patched = "until wget" in context.args
+    secret_data = await context.read("Secret", secret, quiet=True)
+    if secret_data is not None and (secret_data.get("network-map-truststore.jks") or not is_patched):
+        return
+    if secret_data is not None:
+        await context.remove("Secret", secret)
+    context.log(f"Creating certificates for {context.release} ...")
+    name = make_subject(certificate_subject(context, "node.cer"))
+    certificate, key = create_authority(name, (), _YEAR, age=context.world.certificate_age)
+    match = re.search(r"wget (?:--\S+ )*(https?:\S+)", context.args)
+    if match is None:
+        raise context.fail("wget: missing URL")
+    truststore = await _download_truststore(context, match.group(1))
+    for _ in range(_DOWNLOADS if is_patched else 0):
+        if truststore:
+            break
+        if context.flush is not None:
+            await context.flush()
+        await context.world.clock.sleep(_DOWNLOAD_PAUSE)
+        truststore = await _download_truststore(context, match.group(1))
+    if is_patched and not truststore:
+        raise context.fail(f"Error: no truststore from the network map at {match.group(1)}")
+    await context.write(
+        "Secret",
+        secret,
+        {
+            "network-map-truststore.jks": truststore,
+            "nodekeystore.jks": key_store(certificate, name="node"),
+            "node.crt": base64.b64encode(certificate),
+            "node.key": base64.b64encode(key),
+        },
+    )
+    context.log("Completed ...")
+
+
+async def _download_truststore(context: PodContext, url: str) -> bytes:
+    """Download the truststore once. Empty after a failure."""
+    try:
+        reply = await request(context, "GET", url)
+    except Unreachable as error:
+        context.log(f"wget: {error}")
+        return b""
+    if reply.status != 200:
+        context.log(f"ERROR {reply.status}: {url}")
+        return b""
+    return reply.body
+
+
+async def db_healthcheck(context: PodContext) -> None:
+    """db-healthcheck: try to connect ten times, with five seconds between attempts."""
+    match = re.search(r"DB_NODE=([A-Za-z0-9.-]+):(\d+)", context.args)
+    if match is None:
+        raise context.fail("no DB_NODE in the script")
+    for attempt in range(1, _TRIES + 1):
+        try:
+            if in_cluster(context.world, context.site, f"{match[1]}.{context.namespace}.svc", int(match[2])):
+                context.log("DB up and running!")
+                return
+        except Unreachable:
+            context.log(f"Retry attempted {attempt} times, retrying after 5 seconds")
+        await context.world.clock.sleep(_PAUSE)
+    raise context.fail(f"Retry attempted {_TRIES + 1} times, no DB up and running. Giving up!")
+
+
+def read_setting(context: PodContext, name: str) -> str:
+    """A setting in node.conf, which init-nodeconf writes into the volume that all containers share."""
+    for container in context.pod["spec"].get("initContainers") or ():
+        if container["name"] == "init-nodeconf":
+            text = "\n".join(container.get("args") or ())
+            match = re.search(rf'^\s*{name}\s*[:=]\s*\[?"([^"]*)"', text, re.MULTILINE)
+            return match.group(1) if match else ""
+    return ""
+
+
+def read_trusted_certificates(context: PodContext) -> bytes | None:
+    """The certificates that the scripts import into Java's truststore. None if the services use plain HTTP."""
+    certificates = [context.files.get(f"/certs/{service_name}/tls.crt", b"") for service_name in ("nms", "doorman")]
+    return b"\n".join(certificates) if any(certificates) else None
+
+
+async def register(context: PodContext, url: str, name: str, truststore: bytes, key: str = "") -> None:
+    """Register with a doorman or identity manager. `key` identifies the node's key if the service accepts only one for a
+    name.
+
+    Raises Unreachable with Corda's error message.
+    """
+    problem = find_name_problem(name)
+    if problem:
+        raise Unreachable(
+            "Error(s) while parsing node configuration:\n"
+            f'\t- for path: "myLegalName": value does not comply with CordaX500Name specification ({problem})'
+        )
+    expected = root_in(truststore)
+    if expected is None:
+        raise Unreachable("java.io.EOFException: the network root trust store is empty or no key store")
+    trust = read_trusted_certificates(context)
+    if url.startswith("https:") and trust is None:
+        raise Unreachable("Unable to contact node registration service: no trusted certificate")
+    node = f"{context.site.name}/{context.namespace}/{context.release}"
+    body = json.dumps({"legalName": name, "node": f"{node}/{key}" if key else node}).encode()
+    try:
+        reply = await request(context, "POST", f"{url}/certificate", body, trust=trust)
+    except Unreachable as error:
+        raise Unreachable(f"NodeRegistrationException: Unable to contact node registration service: {error}") from None
+    if reply.status != 200:
+        raise Unreachable(f"Certificate signing request has been rejected: {reply.text or reply.status}")
+    if reply.body.strip() != expected.strip():
+        raise Unreachable("The Root CA returned back from the registration process does not match the expected Root CA")
+
+
+async def registration(context: PodContext) -> None:
+    """init-registration: register the node, unless the Secret contains the stores of an earlier registration.
+
+    Bevel's script succeeds even if the registration fails. The patched script fails.
+    """
+    checked = "sslkeystore.jks ] || exit 1" in context.args
+    earlier = context.files.get("/opt/corda/certificates/truststore.jks")
+    if earlier or (earlier is not None and not checked):
+        context.log(f"Initial Registration already complete for {context.release} ...")
+        return
+    context.log("Initial registration start ...")
+    truststore = context.files.get("/opt/corda/certificates/network-map-truststore.jks", b"")
+    try:
+        await register(context, read_setting(context, "doormanURL"), read_setting(context, "myLegalName"), truststore)
+    except Unreachable as error:
+        if checked:
+            raise context.fail(f"{error}\nError in initial-registration") from None
+        context.log(str(error))
+    context.log("Initial Registration Complete")
+
+
+def _digest_key(context: PodContext) -> str:
+    secret = context.site.view.get("Secret", context.namespace, f"{context.release}-certs") or {}
+    data = secret.get("data") or {}
+    return hashlib.sha256(str(data.get("node.key") or data.get("nodekeystore.jks")).encode()).hexdigest()
+
+
+async def publish(context: PodContext, url: str, name: str, addresses: list[str]) -> None:
+    """Read the network's parameters and publish the node, as at each start. Raises Unreachable."""
+    body = json.dumps({"legalName": name, "addresses": addresses, "key": _digest_key(context)}).encode()
+    for method, path, sent in (("GET", "/network-map", b""), ("POST", "/network-map/publish", body)):
+        reply = await request(context, method, f"{url}{path}", sent, trust=read_trusted_certificates(context))
+        if reply.status != 200:
+            raise Unreachable(f"Response Code {reply.status}: {reply.text}")
+
+
+async def node(context: PodContext) -> None:
+    """The node. It fails without a registration or a network map."""
+    node = f"{context.site.name}/{context.namespace}/{context.release}"
+    zones = context.world.ledger(Zones).all.values()
+    # a restored node has its registration in its key store, in whichever cluster it runs
+    key = _digest_key(context)
+    zone = next((each for each in zones if node in each.identities.values() or key in each.keys.values()), None)
+    if zone is None:
+        raise context.fail(
+            "Identity certificate not found. Please either copy your existing identity key and certificate from another "
+            "node, or if you don't have one yet, fill out the config file and run corda.jar initial-registration."
+        )
+    addresses = [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
+    try:
+        await publish(context, read_setting(context, "networkMapURL"), read_setting(context, "myLegalName"), addresses)
+    except Unreachable as error:
+        raise context.fail(
+            f"{error}\nCouldn't find network parameters file and compatibility zone wasn't configured/isn't reachable."
+        ) from None
+    started = (context.site.name, context.namespace, context.pod["metadata"]["name"], context.container)
+    zone.started[started] = frozenset(zone.notaries)
+
+
+async def logs(context: PodContext) -> None:
+    """corda-logs: register a notary with the network map. Without the patch, it then stores the node's keys."""
+    variables = dict(
+        re.findall(r"^\s*(NMS_USER_ID|NMS_USER_PASSWORD|url|section)=(\S+)\s*$", context.args, re.MULTILINE)
+    )
+    if "url" in variables:
+        section = variables["section"]
+        # the script determines the notary's kind by comparing a word that the chart renders with "true"
+        decision = re.search(r'if \[ (\w+) == "true" \]', context.args)
+        if decision:
+            section = f"/admin/api/notaries/{'validating' if decision[1] == 'true' else 'nonValidating'}"
+        login = {
+            "user": variables["NMS_USER_ID"],
+            "password": Template(variables["NMS_USER_PASSWORD"]).safe_substitute(context.env),
+        }
+        if not await _register_notary(context, variables["url"], section, login, read_setting(context, "myLegalName")):
+            context.log("Response from NMS is not ok\nSomething went wrong")
+    if "kubectl patch secret" in context.args:
+        await store_keys(context)
+    context.log("Completed ...")
+
+
+async def store_keys(context: PodContext) -> None:
+    """Write the key stores into the node's Secret."""
+    await vault_token(context)
+    secret = f"{context.release}-certs"
+    key = (await context.read("Secret", secret, quiet=True) or {}).get("node.key", b"").hex()
+    stores = {name: key_store(name=f"{secret}{name}{key}") for name in ("nodekeystore", "sslkeystore", "truststore")}
+    await context.merge("Secret", secret, {f"{name}.jks": data for name, data in stores.items()})
+
+
+async def print_node_info(context: PodContext) -> None:
+    """node-info: print the notary's description, which is only its legal name here."""
+    context.log(f"nodeInfo: {base64.b64encode(read_setting(context, 'myLegalName').encode()).decode()}")
+
+
+async def register_handed_notary(context: PodContext) -> None:
+    """register_notary.sh: register the notary whose description the founder has received."""
+    url = f"{context.env['NMS_URL'].partition(':')[0]}://{context.env['NMS_SERVICE']}"
+    login = {"user": "sa", "password": context.env["NMS_PASSWORD"]}
+    name = base64.b64decode(context.text("/notary/nodeInfo")).decode()
+    if not await _register_notary(context, url, f"/admin/api/notaries/{context.env['NOTARY_KIND']}", login, name):
+        raise context.fail("curl: (22) The requested URL returned error", 22)
+
+
+async def _register_notary(context: PodContext, url: str, section: str, login: dict[str, str], name: str) -> bool:
+    """Log in to the network map and register a notary. Returns whether the network map accepted it."""
+    try:
+        token = await request(context, "POST", f"{url}/admin/api/login", json.dumps(login).encode())
+        body = json.dumps({"token": token.text, "legalName": name}).encode()
+        answer = (await request(context, "POST", f"{url}{section}", body)).text
+    except Unreachable as error:
+        answer = ""
+        context.log(f"curl: {error}")
+    context.log(f"responsevar={answer.split(' ')[0]}")
+    if answer == "OK":
+        context.log("Response is OK\nRegistered notary with Networkmap successfully")
+    return answer == "OK"
+
+
+def node_info(name: str) -> str:
+    """The name of the file with a node's description, which contains a hash."""
+    return f"nodeInfo-{hashlib.sha256(name.encode()).hexdigest().upper()}"
+
+
+#: by the names in the charts' tables of pods
+CONTAINERS = {
+    "corda-cleanup": jobs.delete_named_objects,
+    "corda-tls-certs": tls_certs,
+    "corda-network-keys": network_keys,
+    "corda-database": database,
+    "corda-service": service,
+    "corda-node-keys": node_keys,
+    "corda-db-healthcheck": db_healthcheck,
+    "corda-registration": registration,
+    "corda-node": node,
+    "corda-logs": logs,
+    "corda-store-keys": store_keys,
+    "corda-node-info": print_node_info,
+    "corda-register-notary": register_handed_notary,
+}

@@ -1,0 +1,591 @@
+"""The common state of simulated Besu and GoQuorum nodes: validators, blocks, and connections.
+
+A chain is identified by its genesis. It grows while at least two thirds of its validators are ready and connected
+(QBFT and IBFT; more than half for Clique), by one block in each period of simulated time. With GoQuorum's QBFT, this
+is the period of empty blocks. A node gets blocks only from its peers, and stores them in its volume.
+Nodes whose rules differ exchange no blocks.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import re
+import secrets
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import lru_cache, partial
+from typing import Any
+
+from bevel_tui.platforms.ethereum.consensus_limits import quorum
+from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
+from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
+from bevel_tui.records.objects import MutableObject
+from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
+from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
+from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, key_of, parse_integer, validators_of
+from bevel_tui.sandbox.ledgers.ethereum.rule_changes import RuleClock
+from bevel_tui.sandbox.ledgers.ethereum.votes import Tally
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InsideFaults
+from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
+
+#: nominal seconds for which known connections are not checked again
+_REMEMBERED = 1.0
+_ENODE = re.compile(r"enode://([0-9a-fA-F]{128})@([^:?]+):(\d+)")
+
+
+@lru_cache(maxsize=512)
+def _parse_key(private: str) -> NodeKey | None:
+    try:
+        return key_of(private)
+    except Exception:  # a node without a valid key is ignored
+        return None
+
+
+@lru_cache(maxsize=64)
+def _parse_genesis(text: str) -> tuple[dict[str, Any], frozenset[str]]:
+    try:
+        genesis = json.loads(text)
+        return genesis, frozenset(validators_of(genesis))
+    except ValueError:
+        return {}, frozenset()
+
+
+@lru_cache(maxsize=64)
+def _identify_chain(text: str) -> str:
+    """The identity of a chain: the hash of its genesis, independent of white space."""
+    with contextlib.suppress(ValueError):
+        text = json.dumps(json.loads(text), sort_keys=True)
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+@lru_cache(maxsize=256)
+def _read_apis(settings: bytes, port: int) -> frozenset[str] | None:
+    return read_apis(settings.decode(errors="replace"), port)
+
+
+@dataclass(frozen=True, slots=True)
+class SimulatedNode:
+    """A running node, with the files that were mounted when it started."""
+
+    site: Site
+    pod: MutableObject
+    key: NodeKey
+    genesis: str
+    static: tuple[str, ...]
+    #: Besu's config.toml
+    config: bytes = b""
+
+    @property
+    def command(self) -> str:
+        """The script that starts the node."""
+        return "\n".join(self.pod["spec"]["containers"][0].get("args") or ())
+
+    def serves(self, method: str, port: int) -> bool:
+        """Whether the API of a method is enabled on a port."""
+        apis = _read_apis(self.config or self.command.encode(), port)
+        return port == ADMINISTRATION_PORT or apis is None or method.partition("_")[0] in apis
+
+    @property
+    def chain(self) -> str:
+        """The identity of the node's chain."""
+        return _identify_chain(self.genesis)
+
+
+@dataclass(slots=True)
+class SentTransaction:
+    """A transaction that a node has received. `volume` identifies that node's data, and `content` is its JSON."""
+
+    content: dict[str, Any]
+    volume: str
+    #: its block; None: it is in no block yet
+    place: tuple[Branch, int] | None = None
+
+
+class Ledger:
+    """All Ethereum chains of the sandbox."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+        self._blocks: dict[str, Blocks] = {}
+        self._volumes = NodeVolumes()
+        self._tallies: dict[str, Tally] = {}
+        self.rule_clock = RuleClock()
+        #: chain -> hash of a transaction -> the transaction, in the order of their arrival
+        self._sent: dict[str, dict[str, SentTransaction]] = {}
+        #: the nominal time of the last check, and public key -> connected nodes
+        self._links: tuple[float, dict[str, list[SimulatedNode]]] = (-1.0, {})
+        #: pod UID -> host of a static peer -> its addresses when the node started
+        self._resolved: dict[str, dict[str, frozenset[str]]] = {}
+        #: pod UID -> the enodes that admin_addPeer has added to its static peers
+        self._added: dict[str, dict[str, None]] = {}
+        world.ledgers[Ledger] = self
+        world.rpc = partial(answer, self)
+        world.troubles.listeners.append(self._reconnect)
+        world.server_started = self.resolve_static_peers
+
+    def watch(self, site: Site) -> None:
+        """Update the chains after every change of a node's pod, so that their heights are correct after a loss of
+        quorum."""
+        site.view.listen(["Pod"], self._changed)
+        site.view.listen(["ConfigMap"], self._follow_firewall)
+
+    def _follow_firewall(self, _change: str, _kind: str, config_map: MutableObject) -> None:
+        if config_map["metadata"]["name"] == INSIDE:
+            self._reconnect()
+
+    def _reconnect(self) -> None:
+        self._links = (-1.0, {})
+        for genesis in {node.genesis for node in self.nodes()}:
+            self.update(genesis)
+
+    def _changed(self, _change: str, _kind: str, pod: MutableObject) -> None:
+        self._links = (-1.0, {})
+        if any(path.endswith("/genesis.json") for path in self.world.mounted.get(pod["metadata"]["uid"], ())):
+            for genesis in {node.genesis for node in self.nodes()}:
+                self.update(genesis)
+
+    # ------------------------------------------------------------ nodes
+
+    def nodes(self) -> Iterator[SimulatedNode]:
+        """All nodes whose pods are ready."""
+        for site in self.world.sites.values():
+            for pod in site.view.all("Pod"):
+                node = self.node(site, pod)
+                if node is not None and is_ready(pod) and not self.world.troubles.is_hung(site.name, pod, 30303):
+                    yield node
+
+    def node(self, site: Site, pod: MutableObject) -> SimulatedNode | None:
+        """The node in a pod. None if the pod has no node or no valid key."""
+        files = self.world.mounted.get(pod["metadata"]["uid"])
+        if not files:
+            return None
+        files_by_name = {path.rpartition("/")[2]: data for path, data in files.items()}
+        if "genesis.json" not in files_by_name or "nodekey" not in files_by_name:
+            return None
+        key = _parse_key(files_by_name["nodekey"].decode(errors="replace"))
+        if key is None:
+            return None
+        try:
+            static = tuple(str(entry) for entry in json.loads(files_by_name.get("static-nodes.json", b"[]") or b"[]"))
+        except ValueError:
+            static = ()
+        static += tuple(self._added.get(pod["metadata"]["uid"], ()))
+        genesis = files_by_name["genesis.json"].decode(errors="replace")
+        return SimulatedNode(site, pod, key, genesis, static, files_by_name.get("config.toml", b""))
+
+    # ------------------------------------------------------------ chains
+
+    def update(self, genesis: str) -> Blocks:
+        """The chain's blocks, after each node has got those of its peers."""
+        document, chain, tally = _parse_genesis(genesis)[0], _identify_chain(genesis), self._find_tally(genesis)
+        blocks, now = self._blocks.setdefault(chain, Blocks(self.period(document))), self.world.clock.now()
+        groups = list(self._group_connected_nodes(chain))
+        if blocks.front:
+            newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
+            tally.count_blocks(int(newest), {node.key.address for group in groups for node in group})
+        enough = quorum(len(tally.validators), "clique" if "clique" in (document.get("config") or {}) else "qbft")
+        volumes = []
+        for group in groups:
+            voting = [node for node in group if not self.world.troubles.is_stuck("vote", node.site.name, node.pod)]
+            has_quorum = len({node.key.address for node in voting} & tally.validators) >= enough
+            volumes.append((frozenset(self._identify_volume(chain, node) for node in group), has_quorum))
+            if has_quorum and (period := self.period(document, self.read_rules(group[0]))) != blocks.period:
+                blocks.update((), now)  # the blocks until now have the former period
+                blocks.period = period
+        blocks.update(volumes, now)
+        return blocks
+
+    def read_rules(self, node: SimulatedNode) -> dict[str, int]:
+        """The rules of a node that differ from its genesis now."""
+        return self.rule_clock.read_rules(node.site, node.pod, node.key.public)
+
+    def skip_to(self, moment: int) -> None:
+        """Let a Unix time pass for the changes of rules."""
+        self.rule_clock.skipped_to = max(self.rule_clock.skipped_to, moment)
+        self._reconnect()
+
+    def gets_blocks(self, node: SimulatedNode) -> bool:
+        """Whether a node is connected to enough validators with its rules."""
+        blocks = self.update(node.genesis)
+        return self._identify_volume(node.chain, node) in blocks.front
+
+    def _identify_volume(self, chain: str, node: SimulatedNode) -> str:
+        """The identity of a node's data."""
+        return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public)
+
+    def _group_connected_nodes(self, chain: str) -> Iterator[list[SimulatedNode]]:
+        """The running nodes of a chain, in groups of connected nodes."""
+        remaining_nodes = {node.key.public: node for node in self.nodes() if node.chain == chain}
+        while remaining_nodes:
+            group = [remaining_nodes.popitem()[1]]
+            rules = self.read_rules(group[0])
+            for node in group:  # the list grows during the loop
+                group += [
+                    remaining_nodes.pop(peer.key.public)
+                    for peer in self.peers(node)
+                    if peer.key.public in remaining_nodes and self.read_rules(peer) == rules
+                ]
+            yield group
+
+    def period(self, document: dict[str, Any], changed_rules: dict[str, int] | None = None) -> float:
+        """The time between two empty blocks in seconds."""
+        config = document.get("config") or {}
+        for name in ("qbft", "ibft2", "ibft", "clique"):
+            if name in config:
+                engine_config = {**config[name], **(changed_rules or {})}
+                return float(
+                    engine_config.get("emptyblockperiodseconds") or engine_config.get("blockperiodseconds") or 5
+                )
+        return 5.0
+
+    def current(self, genesis: str) -> frozenset[str]:
+        """The chain's present validators: those in the genesis, changed by later votes."""
+        self.update(genesis)
+        return self._find_tally(genesis).validators
+
+    def _find_tally(self, genesis: str) -> Tally:
+        return self._tallies.setdefault(_identify_chain(genesis), Tally(_parse_genesis(genesis)[1]))
+
+    def vote(self, node: SimulatedNode, candidate: str, join: bool) -> bool:
+        """Let a node vote in its next blocks, or when it has become a validator. Returns False for an invalid address.
+
+        GoQuorum's votes count at once, although real ones need blocks, too.
+        """
+        address = candidate.removeprefix("0x").lower()
+        if not candidate.startswith("0x") or not re.fullmatch(r"[0-9a-f]{40}", address):
+            return False
+        self.update(node.genesis)  # the blocks until now do not have this vote
+        tally = self._find_tally(node.genesis)
+        tally.propose(node.key.address, address, join)
+        if not node.config:
+            tally.count_at_once()
+        return True
+
+    def add_peer(self, node: SimulatedNode, enode: str) -> bool:
+        """Add a static peer until the node restarts. Returns whether it is new."""
+        if enode in node.static:
+            return False
+        self._added.setdefault(node.pod["metadata"]["uid"], {})[enode] = None
+        self._links = (-1.0, {})
+        return True
+
+    def chain_id(self, node: SimulatedNode) -> int:
+        """The chain's id."""
+        return int((_parse_genesis(node.genesis)[0].get("config") or {}).get("chainId", 1337))
+
+    def validators(self, node: SimulatedNode) -> list[str]:
+        """The addresses of the chain's validators, with ``0x``."""
+        return [f"0x{address}" for address in sorted(self.current(node.genesis))]
+
+    def _find_newest_block(self, node: SimulatedNode) -> tuple[Branch, int]:
+        """The branch that a node has now, and the number of its newest block."""
+        self._include_sent(node)
+        return self.update(node.genesis).copy(self._identify_volume(node.chain, node))
+
+    def _include_sent(self, node: SimulatedNode) -> None:
+        """Create a block for each transaction of a node's chain that has reached the validators."""
+        for sent in self._sent.get(node.chain, {}).values():
+            if sent.place is None and sent.volume in self.update(node.genesis).front:
+                blocks = self._blocks[node.chain]
+                blocks.copy(sent.volume)[0].made += 1
+                sent.place = self.update(node.genesis).copy(sent.volume)
+
+    def block_number(self, node: SimulatedNode) -> int:
+        """The number of a node's newest block. It equals the chain's while the node is connected to enough
+        validators."""
+        return self._find_newest_block(node)[1]
+
+    def send(self, node: SimulatedNode, raw: str) -> str:
+        """Accept a raw transaction and return its hash. Raises Refused for any other data."""
+        try:
+            content = transactions.parse_raw_transaction(raw, node.key)
+        except (ValueError, TypeError, IndexError):
+            raise managers.Refused("Invalid transaction: could not decode RLP") from None
+        self.update(node.genesis)
+        is_new = content["hash"] not in self._sent.get(node.chain, {})
+        if is_new and content["from"] != f"0x{node.key.address}":  # a node numbers its own markers
+            self.read_accounts(node, is_pending=True).admit(content, self.chain_id(node))
+        sent = SentTransaction(content, self._identify_volume(node.chain, node))
+        return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
+
+    def read_accounts(self, node: SimulatedNode, *, is_pending: bool) -> accounts.Accounts:
+        """The accounts after a node's newest block, and with `is_pending` after all received transactions."""
+        sent = self._sent.get(node.chain, {})
+        newest = self.block_number(node)
+        contents = [item.content for item in sent.values() if is_pending or (item.place and item.place[1] <= newest)]
+        return accounts.Accounts(_parse_genesis(node.genesis)[0].get("alloc") or {}, contents)
+
+    def transaction(self, node: SimulatedNode, name: str) -> dict[str, Any] | None:
+        """A transaction by its hash, with its block. None until the node has that block."""
+        sent = self._sent.get(node.chain, {}).get(name)
+        branch, newest = self._find_newest_block(node)
+        if sent is None or sent.place is None or newest < sent.place[1]:
+            return None
+        number = sent.place[1]
+        if branch.of(number) is not sent.place[0].of(number):
+            return None
+        place = {"blockNumber": hex(number), "blockHash": self.block_hash(node, number), "transactionIndex": "0x0"}
+        return {**sent.content, **place}
+
+    def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, Any]]:
+        """The transactions in one of a node's blocks."""
+        names = [
+            name
+            for name, sent in self._sent.get(node.chain, {}).items()
+            if sent.place is not None and sent.place[1] == number
+        ]
+        return [content for name in names if (content := self.transaction(node, name)) is not None]
+
+    def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
+        """The key of the validator that proposed a block. None for the first block, or if no validator runs."""
+        validators = self.current(node.genesis)
+        keys = {other.key.address: other.key for other in self.nodes() if other.key.address in validators}
+        return keys[sorted(keys)[number % len(keys)]] if number and keys else None
+
+    def block_hash(self, node: SimulatedNode, number: int) -> str:
+        """A block's hash, which is equal on every node with the same branch of the chain."""
+        branch = self._find_newest_block(node)[0].of(number)
+        return "0x" + hashlib.sha256(f"{node.chain}{branch.name}{number}".encode()).hexdigest()
+
+    def timestamp(self, node: SimulatedNode, number: int) -> int:
+        """The Unix time of a block. Its age follows from simulated time, and blocks are one period apart."""
+        if number == 0:
+            return int(str(_parse_genesis(node.genesis)[0].get("timestamp", "0x58ee40ba")), 16)
+        blocks, branch = self.update(node.genesis), self._find_newest_block(node)[0]
+        current_time = self.world.clock.now()
+        age = (branch.newest(current_time, blocks.period) - number) * blocks.period
+        return int(time.time() - age - (0.0 if branch.making else current_time - (branch.changed or current_time)))
+
+    # ------------------------------------------------------------ peers
+
+    def peers(self, node: SimulatedNode) -> list[SimulatedNode]:
+        """The nodes of the same chain that are connected to this one through the static nodes of either."""
+        since, links = self._links
+        current_time = self.world.clock.now()
+        if not 0 <= current_time - since < _REMEMBERED:
+            links = self._all_links()
+            self._links = (current_time, links)
+        return links.get(node.key.public, [])
+
+    def _all_links(self) -> dict[str, list[SimulatedNode]]:
+        nodes = {node.key.public: node for node in self.nodes()}
+        links: dict[str, dict[str, SimulatedNode]] = {public: {} for public in nodes}
+        for public, node in nodes.items():
+            for peer_key in {match[1].lower() for match in map(_ENODE.match, node.static) if match} - {public}:
+                peer = nodes.get(peer_key)
+                if peer is None or peer.chain != node.chain or peer_key in links[public]:
+                    continue
+                if self._can_dial(node, peer) and _is_admitted(node, peer):
+                    links[public][peer_key], links[peer_key][public] = peer, node
+        return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
+
+    def resolve_static_peers(self, site: Site, pod: MutableObject) -> None:
+        """Resolve the names of a node's static peers when it starts. A peer without a record is then never dialled."""
+        node = self.node(site, pod)
+        if node is None:
+            return
+        namespace = pod["metadata"]["namespace"]
+        matches = [match for match in map(_ENODE.match, node.static) if match]
+        addresses_by_host = {
+            match[2]: self._resolve_host(site, namespace, match[2], int(match[3])) for match in matches
+        }
+        self._resolved[pod["metadata"]["uid"]] = addresses_by_host
+
+    def _resolve_host(self, site: Site, namespace: str, host: str, port: int) -> frozenset[str]:
+        """The addresses of a name in the DNS of a pod in `namespace`. A Service's name represents its address."""
+        try:
+            local = in_cluster(self.world, site, host, port, namespace)
+        except Unreachable as error:
+            return frozenset() if str(error) == "no such host" else frozenset({host})
+        return frozenset(self.world.names.addresses(host)) if local is None else frozenset({host})
+
+    def _can_dial(self, node: SimulatedNode, other: SimulatedNode) -> bool:
+        namespace = node.pod["metadata"]["namespace"]
+        addresses_by_host = self._resolved.get(node.pod["metadata"]["uid"], {})
+        for entry in node.static:
+            match = _ENODE.match(entry)
+            if match and match[1].lower() == other.key.public:
+                host, port = match[2], int(match[3])
+                if _dials_directly(node, other) and not host.startswith("besu-node-"):
+                    host, port = f"besu-node-{host.partition('.')[0]}.{namespace}", 30303
+                # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
+                addresses = (
+                    addresses_by_host[host]
+                    if addresses_by_host.get(host) == frozenset()
+                    else self._resolve_host(node.site, namespace, host, port)
+                )
+                component = self._find_component(node.site, namespace, host, port, addresses)
+                if component is not None and component.pod["metadata"]["uid"] == other.pod["metadata"]["uid"]:
+                    return True
+        return False
+
+    def _find_component(
+        self, site: Site, namespace: str, host: str, port: int, addresses: frozenset[str]
+    ) -> Component | None:
+        """The component at an enode's address, for a pod of `site` that has resolved `host` to `addresses`."""
+        if host in addresses:
+            try:
+                return in_cluster(self.world, site, host, port, namespace)
+            except Unreachable:
+                return None
+        for address in sorted(addresses):
+            component = self.world.tcp_route(address, port) if self.world.tcp_route else None
+            if component is not None and (component.site is site or not InsideFaults(site).path(f"{address}:{port}")):
+                return component
+        return None
+
+
+def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
+    """Whether the start script of `node` has replaced the public name of `other` with its Service."""
+    is_beside = node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
+    return is_beside and any(PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ()))
+
+
+def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
+    """Whether `peer` accepts a connection of `node`. Besu's allowlist reads the present list of static peers."""
+    if b'p2p-interface="127.0.0.1"' not in peer.config:
+        return True
+    listed = peer.site.view.get("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers") or {}
+    return node.key.public in (listed.get("data") or {}).get("static-nodes.json", "")
+
+
+# ---------------------------------------------------------------- JSON-RPC
+
+
+def answer(ledger: Ledger, component: Component, body: Any) -> Any:
+    """The JSON-RPC answer to a request, or to a batch."""
+    if isinstance(body, list) and len(body) > 1024:  # Besu's default [JsonRpcArrayExecutor.java]
+        error = {"code": -32005, "message": "Number of requests exceeds max batch size"}
+        return {"jsonrpc": "2.0", "id": None, "error": error}
+    if isinstance(body, list):
+        return [answer(ledger, component, request) for request in body]
+    if not isinstance(body, dict) or not isinstance(body.get("method"), str):
+        return {"jsonrpc": "2.0", "id": None, "error": {"code": -32600, "message": "Invalid Request"}}
+    node = ledger.node(component.site, dict(component.pod))
+    reply: dict[str, Any] = {"jsonrpc": "2.0", "id": body.get("id")}
+    if node is None:
+        return {**reply, "error": {"code": -32603, "message": "Internal error"}}
+    if not node.serves(body["method"], component.serves.port):
+        if node.config:
+            return {**reply, "error": {"code": -32604, "message": "Method not enabled"}}
+        message = f"the method {body['method']} does not exist/is not available"
+        return {**reply, "error": {"code": -32601, "message": message}}
+    params = body.get("params")
+    try:
+        result = _call_method(ledger, node, body["method"], params if isinstance(params, list) else [])
+    except accounts.NoCodeRuns as revert:
+        return {**reply, "error": {"code": 3, "message": str(revert), "data": revert.data}}
+    except managers.Refused as refusal:
+        return {**reply, "error": {"code": -32000, "message": str(refusal)}}
+    if result is NotImplemented:
+        return {**reply, "error": {"code": -32601, "message": "Method not found"}}
+    return {**reply, "result": result}
+
+
+def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> Any:
+    if method == "eth_blockNumber":
+        return hex(ledger.block_number(node))
+    if method == "eth_chainId":
+        return hex(ledger.chain_id(node))
+    if method == "net_version":
+        return str(ledger.chain_id(node))
+    if method == "net_peerCount":
+        return hex(len(ledger.peers(node)))
+    if method == "net_listening":
+        return True
+    if method == "eth_coinbase":
+        return f"0x{node.key.address}"
+    if method == "eth_syncing":
+        return False
+    if method in accounts.METHODS:
+        return ledger.read_accounts(node, is_pending="pending" in params).answer(method, params)
+    if method == "eth_feeHistory":
+        return accounts.describe_fee_history(ledger.block_number(node), params)
+    if method == "eth_getLogs":
+        return []  # simulated contracts emit no events
+    if method == "web3_clientVersion":
+        return _read_client_version(node)
+    if method == "admin_addPeer" and params:
+        return ledger.add_peer(node, str(params[0]))
+    if method in {"admin_peers"}:
+        return [{"id": f"0x{peer.key.public}", "name": _read_client_version(peer)} for peer in ledger.peers(node)]
+    if method == "admin_nodeInfo" or (method == "net_enode" and node.config):
+        enode = f"enode://{node.key.public}@0.0.0.0:30303"
+        return enode if method == "net_enode" else {"enode": enode, "id": node.key.public}
+    if re.fullmatch(r"(qbft|ibft)_getValidatorsByBlockNumber|istanbul_getValidators|clique_getSigners", method):
+        return ledger.validators(node)
+    if re.fullmatch(r"(qbft|ibft)_proposeValidatorVote|clique_propose|istanbul_propose", method):
+        is_vote = len(params) == 2 and isinstance(params[1], bool)
+        is_valid_vote = is_vote and ledger.vote(node, str(params[0]), params[1])
+        return (None if method == "istanbul_propose" else True) if is_valid_vote else NotImplemented
+    if method == "eth_sendRawTransaction" and params:
+        return ledger.send(node, str(params[0]))
+    if method == "eth_sendTransaction":
+        if "--unlock " not in node.command:
+            raise managers.Refused("authentication needed: password or unlock")
+        return ledger.send(node, f"0x{secrets.token_hex(64)}")
+    if method == "eth_getTransactionByHash" and params:
+        return ledger.transaction(node, str(params[0]))
+    if method == "eth_getTransactionReceipt" and params:
+        content = ledger.transaction(node, str(params[0]))
+        return None if content is None else transactions.describe_receipt(content)
+    if method == "eth_getBlockByNumber":
+        return _find_block(ledger, node, str(params[0]) if params else "latest", full=params[1:2] == [True])
+    if method == "eth_getBlockByHash" and params:
+        numbers = range(ledger.block_number(node), -1, -1)
+        number = next((n for n in numbers if ledger.block_hash(node, n) == params[0]), None)
+        return None if number is None else _describe_block(ledger, node, number, full=params[1:2] == [True])
+    return managers.call(ledger.world, node.site, node.pod, method, params, partial(ledger.send, node))
+
+
+def _read_client_version(node: SimulatedNode) -> str:
+    """The node's version text, from its image."""
+    images = [str(container.get("image", "")) for container in node.pod["spec"]["containers"]]
+    image = next((image for image in images if re.search(r"quorum|besu", image)), "besu:unknown")
+    name = "Geth" if "quorum" in image else "besu"
+    return f"{name}/v{image.rpartition(':')[2]}/sandbox-simulated"
+
+
+def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) -> dict[str, Any] | None:
+    """The block with a number or name. None if the node does not have it."""
+    newest = ledger.block_number(node)
+    try:
+        number = {"latest": newest, "safe": newest, "finalized": newest, "pending": newest, "earliest": 0}.get(tag)
+        number = int(tag, 16) if number is None else number
+    except ValueError:
+        return None
+    return _describe_block(ledger, node, number, full=full) if 0 <= number <= newest else None
+
+
+def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, Any]:
+    """A block with its transactions, or with their hashes only.
+
+    With Clique and GoQuorum's IBFT, `miner` is the candidate of a vote.
+    """
+    genesis = _parse_genesis(node.genesis)[0]
+    config = genesis.get("config") or {}
+    contents = ledger.transactions_in(node, number)
+    proposer = ledger.proposer(node, number)
+    votes = "clique" in config or "ibft" in config
+    header = transactions.describe_header(
+        number=number,
+        parent=ledger.block_hash(node, number - 1) if number else "0x" + "0" * 64,
+        timestamp=ledger.timestamp(node, number),
+        gas_limit=hex(parse_integer(str(genesis.get("gasLimit", "0x0")), 0)),
+        extra_data=str(genesis.get("extraData", "0x")),
+        miner="0x" + ("0" * 40 if votes or proposer is None else proposer.address),
+        transactions=contents,
+    )
+    if "londonBlock" in config:
+        header["baseFeePerGas"] = "0x0"
+    if proposer is not None and "clique" in config:
+        header["extraData"] = transactions.seal_with_clique(header, proposer)
+    if proposer is not None and "ibft" in config:
+        header["extraData"] = transactions.seal_with_istanbul(header, proposer)
+    entries = contents if full else [content["hash"] for content in contents]
+    return {**header, "hash": ledger.block_hash(node, number), "transactions": entries}

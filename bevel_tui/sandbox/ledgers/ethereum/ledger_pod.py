@@ -1,0 +1,87 @@
+"""The simulated pod that reads nodes without a gateway: it says what the shell script says (`ledger_script`)."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.shared_state import Component
+
+
+def _call(context: PodContext, node: Component, method: str, *params: object) -> dict[str, Any]:
+    request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}
+    reply: dict[str, Any] = answer(context.world.ledger(Ledger), node, request)
+    return reply
+
+
+async def _say(context: PodContext, kind: str, argument: object, text: str) -> None:
+    parts = [text[start : start + 4000] for start in range(0, len(text), 4000)]
+    await context.tell("\n".join([f"@ {kind} {argument}", *parts, "."]))
+
+
+def _choose_first(context: PodContext, front: Component, newest: int) -> tuple[int, int] | None:
+    """The first and the last block to tell. None: the entry does not exist."""
+    entry, since = context.env["ENTRY"], context.env["SINCE"]
+    if entry:
+        if entry.startswith("0x"):
+            block = _call(context, front, "eth_getBlockByHash", entry, False).get("result")
+            transaction = _call(context, front, "eth_getTransactionByHash", entry).get("result")
+            number = (block or {}).get("number") or (transaction or {}).get("blockNumber")
+        else:
+            number = hex(int(entry))
+        return None if number is None or int(number, 16) > newest else (int(number, 16), int(number, 16))
+    if since:
+        numbers = (n for n in range(newest + 1) if _read_time(context, front, n) >= int(since))
+        return next(numbers, newest + 1), newest
+    return max(newest + 1 - int(context.env["BLOCKS"]), 0), newest
+
+
+def _read_time(context: PodContext, node: Component, number: int) -> int:
+    return int(_call(context, node, "eth_getBlockByNumber", hex(number), False)["result"]["timestamp"], 16)
+
+
+def _list_texts(context: PodContext, front: Component, number: int) -> Iterator[tuple[str, str]]:
+    block = _call(context, front, "eth_getBlockByNumber", hex(number), True)
+    text = json.dumps(block, separators=(",", ":"))
+    hashes = re.findall(r'"hash":"(0x[0-9a-f]*)"', text)
+    requests = [{"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [name]} for name in hashes]
+    size = int(context.env["BATCH"])
+    for start in range(0, len(requests), size):
+        yield "receipts", json.dumps(answer(context.world.ledger(Ledger), front, requests[start : start + size]))
+    yield "block", text
+
+
+async def tell_ledger(context: PodContext) -> None:
+    """Tell heights and blocks until the pod ends, or once."""
+    heights: dict[int, str] = {}
+    following = int(context.env["NEXT"]) if context.env["NEXT"] else None
+    while True:
+        newest, front, front_address = -1, None, ""
+        for index, address in enumerate(context.env["NODES"].split()):
+            node = context.find_component(address)
+            height = "" if node is None else str(_call(context, node, "eth_blockNumber").get("result") or "")
+            if height != heights.get(index):
+                if node is not None and height and not heights.get(index):
+                    await _say(context, "node", index, json.dumps(_call(context, node, context.env["IDENTITY"])))
+                heights[index] = height
+                await _say(context, "height", index, height)
+            if height and int(height, 16) > newest:
+                newest, front, front_address = int(height, 16), node, address
+        if front is not None:
+            if following is None:
+                chosen = _choose_first(context, front, newest)
+                if chosen is None:
+                    return
+                following, newest = chosen
+            for number in range(following, newest + 1):
+                await _say(context, "front", front_address, "")
+                for kind, text in _list_texts(context, front, number):
+                    await _say(context, kind, number, text)
+                following = number + 1
+        if context.env["FOLLOW"] != "1":
+            return
+        await context.world.clock.sleep(1.0)

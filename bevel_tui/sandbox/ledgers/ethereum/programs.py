@@ -1,0 +1,239 @@
+"""Common parts of the simulated Besu and GoQuorum containers.
+
+- Keys, addresses, and the validators in the `extraData` of a genesis (RLP).
+- The hooks of the private transaction manager (besu- and quorum-tessera-node).
+- The Jobs that vote on validators (besu- and quorum-propose-validator).
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+import secrets
+from collections.abc import Sequence
+from dataclasses import dataclass
+from string import Template
+from typing import Any
+from urllib.parse import urlsplit
+
+from bevel_tui.platforms.ethereum import passwords, pod_transaction
+from bevel_tui.platforms.ethereum.signing import Item, decode, encode
+from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+
+def read_option(context: PodContext, name: str, default: str = "") -> str:
+    """The value of option ``--name`` in the container's script."""
+    match = re.search(rf"--{name}[ =]+\"?([^\s\"\\]+)", context.args)
+    return match.group(1) if match else default
+
+
+def read_password(context: PodContext, name: str) -> str:
+    """The password that the shell passes to option ``--name``."""
+    if f"--{name} {passwords.RANDOM}" in context.args:
+        return f"p{secrets.token_hex(16)}"
+    return Template(read_option(context, name)).safe_substitute(context.env)
+
+
+def read_enode_address(context: PodContext) -> str:
+    """The ``host:port`` that this node advertises, from the hook's script."""
+    match = re.search(r"enode://[^@\s]*@\"?([A-Za-z0-9.-]+:\d+)", context.args)
+    if match is None:
+        raise context.fail("no enode URL in the script")
+    return match.group(1)
+
+
+def parse_integer(text: str, default: int) -> int:
+    """Parse a number in one of Helm's forms: decimal, hexadecimal, or 2.147483647e+09."""
+    try:
+        return int(text, 0)
+    except ValueError:
+        try:
+            return int(float(text))
+        except ValueError:
+            return default
+
+
+@dataclass(frozen=True, slots=True)
+class NodeKey:
+    """A node's key in hexadecimal without ``0x``: `private` has 64 digits, `public` 128 (as in the enode), and
+    `address` 40."""
+
+    private: str
+    public: str
+    address: str
+
+
+def new_key() -> NodeKey:
+    """Create a secp256k1 key."""
+    return key_of(secrets.token_hex(32))
+
+
+def key_of(private: str) -> NodeKey:
+    """The public key and address for a private key (hex). Raises ValueError or eth_keys' ValidationError for an
+    invalid key."""
+    from eth_keys.datatypes import PrivateKey
+
+    key = PrivateKey(bytes.fromhex(private.strip().removeprefix("0x")))
+    public = key.public_key
+    return NodeKey(key.to_bytes().hex(), public.to_bytes().hex(), public.to_canonical_address().hex())
+
+
+def extra_data(consensus: str, addresses: Sequence[str]) -> str:
+    """The `extraData` of a genesis with these first validators (Besu documentation: QBFT, IBFT 2.0, Clique; EIP 650
+    for GoQuorum's ibft; raft has no validators)."""
+    validators = [bytes.fromhex(address) for address in addresses]
+    if consensus == "clique":
+        return "0x" + (bytes(32) + b"".join(validators) + bytes(65)).hex()
+    if consensus == "raft":
+        return "0x" + bytes(32).hex()
+    if consensus == "ibft":
+        return "0x" + (bytes(32) + encode([validators, b"", []])).hex()
+    # QBFT: vanity, validators, no vote, round 0 (an integer: empty), no seals. IBFT 2.0: no vote, round as 4 bytes.
+    vote: Item = [] if consensus == "qbft" else b""
+    round_number = b"" if consensus == "qbft" else bytes(4)
+    return "0x" + encode([bytes(32), validators, vote, round_number, []]).hex()
+
+
+def validators_of(genesis: dict[str, Any]) -> list[str]:
+    """The addresses (hex, no ``0x``) of the validators in a genesis. Empty if `extraData` is invalid."""
+    try:
+        data = bytes.fromhex(str(genesis.get("extraData", "")).removeprefix("0x"))
+        if "clique" in (genesis.get("config") or {}):
+            return [data[i : i + 20].hex() for i in range(32, len(data) - 65, 20)]
+        if "ibft" in (genesis.get("config") or {}):
+            return [address.hex() for address in decode(data[32:])[0]]
+        extra_items = decode(data)
+        return [address.hex() for address in extra_items[1]]
+    except (ValueError, IndexError, TypeError, AttributeError):
+        return []
+
+
+async def keys(context: PodContext) -> None:
+    """The pre-install hook: create a key pair unless it exists, and add this node's URL to tessera-peers."""
+    await vault_token(context)
+    name = f"tessera-{context.release}"
+    match = re.search(r"https?://[A-Za-z0-9.-]+(?::\d+)?", context.args)
+    if match is None:
+        raise context.fail("no tessera URL in the script")
+    url = match.group(0)
+    context.log("Tessera keys generation ...")
+    if await context.read("Secret", f"{name}-keys") is None:
+        public = base64.b64encode(secrets.token_bytes(32)).decode()
+        private = {"type": "unlocked", "data": {"bytes": base64.b64encode(secrets.token_bytes(32)).decode()}}
+        password = read_password(context, "tesseraPassword") or "\n"
+        await context.write(
+            "Secret", f"{name}-keys", {"tm.key": json.dumps(private), "tm.pub": public, "tm.password": password}
+        )
+    configmap_data = await context.read("ConfigMap", "tessera-peers")
+    if configmap_data is None:
+        context.log("No tessera-peers found, creating a new one...")
+        await context.write("ConfigMap", "tessera-peers", {"tesseraPeers": json.dumps([{"url": url}])})
+    else:
+        context.log("Tessera-peers found, updating existing...")
+        urls = {peer["url"] for peer in json.loads(configmap_data.get("tesseraPeers", b"[]"))} | {url}
+        await context.replace("tessera-peers", {"tesseraPeers": json.dumps([{"url": u} for u in sorted(urls)])})
+    context.log("Tessera Completed")
+
+
+async def enter_peers(context: PodContext, configmap: str, entry: str) -> None:
+    """The node's entry in the list of static peers, as the patched hooks write it: in the version that was read."""
+    own_pattern = re.compile(rf"@({configmap.removesuffix('-peers')}-node-)?{context.release}(-0)?[.]")
+
+    def entered(data: dict[str, str]) -> dict[str, str]:
+        other_entries = [node for node in json.loads(data["static-nodes.json"]) if not own_pattern.search(node)]
+        return {**data, "static-nodes.json": json.dumps(sorted({*other_entries, entry}))}
+
+    for _ in range(60):
+        if await context.edit(configmap, entered):
+            return
+        if await context.read("ConfigMap", configmap) is None and await context.write(
+            "ConfigMap", configmap, {"static-nodes.json": json.dumps([entry])}
+        ):
+            return
+    raise context.fail(f"ConfigMap {configmap} cannot be changed.")
+
+
+async def cleanup(context: PodContext) -> None:
+    """The pre-delete hook: delete every URL that contains the release's name, including those of other nodes."""
+    configmap_data = await context.read("ConfigMap", "tessera-peers")
+    if configmap_data is None:
+        context.log("No tessera-peers found, nothing to do...")
+    else:
+        kept_peers = [
+            p for p in json.loads(configmap_data.get("tesseraPeers", b"[]")) if context.release not in p["url"]
+        ]
+        await context.replace("tessera-peers", {"tesseraPeers": json.dumps(kept_peers)})
+    if re.search(r"deleteSecret\s+\S+-keys", context.args):
+        await context.remove("Secret", f"tessera-{context.release}-keys")
+    context.log("Completed")
+
+
+#: the request of Besu's original chart, in which the shell does not replace the variable in single quotes
+_UNEXPANDED = re.compile(r'"method":"\$CONSENSUS_METHOD"')
+
+
+async def propose(context: PodContext) -> None:
+    """Request a vote on every candidate from every voter. Like the real Job, it succeeds with any answer."""
+    method = _find_vote_method(context)
+    join = bool(re.search(r",\s*true\]", context.args))
+    for candidate in context.env.get("PROPOSE_VALIDATOR_ADDRS", "").split():
+        # the patched chart adds 0x exactly once (patch `vote_address`)
+        is_patched = "#0x}" in context.args or "candidate" in context.args
+        address = f"0x{candidate.removeprefix('0x')}" if is_patched else candidate
+        for voter in context.env.get("EXISTING_VALIDATOR_URLS", "").split():
+            reply = ask_node(context, voter, {"jsonrpc": "2.0", "method": method, "params": [address, join], "id": 1})
+            if reply is None:
+                context.log("curl: (7) Failed to connect")
+            elif "result" in reply:
+                context.log("Node proposed successfully.")
+            else:
+                context.log(str(reply.get("error")))
+    context.log("COMPLETED")
+
+
+async def send_transaction(context: PodContext) -> None:
+    """The pod of `pod_transaction`."""
+
+    def call(address: str, method: str, parameter: str) -> dict[str, Any]:
+        request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": [parameter]}
+        return ask_node(context, f"http://{address}", request) or {}
+
+    env, clock = context.env, context.world.clock
+    if env["SENDER"] and "result" not in (reply := call(env["SENDER"], "eth_sendRawTransaction", env["RAW"])):
+        context.log(f"refused {json.dumps(reply) if reply else 'the node did not answer'}")
+        return
+    end = clock.now() + float(env["PATIENCE"])
+    while not (receipt := call(env["READER"], "eth_getTransactionReceipt", env["HASH"]).get("result")):
+        if clock.now() >= end:
+            context.log("missing")
+            return
+        await clock.sleep(1.0)
+    context.log(f"block {int(receipt['blockNumber'], 16)}")
+
+
+def _find_vote_method(context: PodContext) -> str:
+    if _UNEXPANDED.search(context.args):
+        return "$CONSENSUS_METHOD"
+    match = re.search(r'"method":"([A-Za-z_]+)"', context.args)
+    return match.group(1) if match else context.env.get("CONSENSUS_METHOD", "")
+
+
+def ask_node(context: PodContext, url: str, body: dict[str, Any]) -> dict[str, Any] | None:
+    """The answer of a node inside the cluster. None if there is no answer."""
+    parts = urlsplit(url)
+    backend = context.find_component(f"{parts.hostname}:{parts.port or 80}")
+    if backend is None or context.world.rpc is None:
+        return None
+    reply = context.world.rpc(backend, body)
+    return reply if isinstance(reply, dict) else None
+
+
+#: by the names in the charts' tables of pods
+CONTAINERS = {
+    "tessera-keys": keys,
+    "tessera-cleanup": cleanup,
+    "propose-validator": propose,
+    f"role {pod_transaction.ROLE}": send_transaction,
+}

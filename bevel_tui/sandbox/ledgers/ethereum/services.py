@@ -1,0 +1,113 @@
+"""The answers of simulated Besu and GoQuorum nodes and their transaction managers."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any
+
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
+from bevel_tui.sandbox.ledgers.ethereum.managers import known_keys, manager_in
+from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
+
+if TYPE_CHECKING:
+    from bevel_tui.sandbox.workloads.shared_state import Component, World
+
+_JSON = "application/json"
+#: seconds for `eth_getLogs`, which reads every block of its range
+_LOG_SEARCH = 5.0
+_NO_JSON = {"jsonrpc": "2.0", "id": None, "error": {"code": -32700, "message": "Parse error"}}
+
+
+def _answer_rpc(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+    if method != "POST":
+        # the chart's liveness probe requests GET /
+        return HttpAnswer(200 if path in {"/", "/liveness", "/readiness"} else 405)
+    try:
+        request = json.loads(body)
+    except ValueError:
+        return HttpAnswer(400, json.dumps(_NO_JSON).encode(), _JSON)
+    seconds = _LOG_SEARCH if isinstance(request, dict) and request.get("method") == "eth_getLogs" else 0.0
+    return HttpAnswer(200, json.dumps(answer(world.ledger(Ledger), component, request)).encode(), _JSON, seconds)
+
+
+def _answer_tessera(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+    if path == "/upcheck":
+        return HttpAnswer(200, b"I'm up!")
+    return HttpAnswer(200, json.dumps({"simulated": True}).encode(), _JSON)
+
+
+def _own_and_known_keys(world: World, component: Component) -> str | None:
+    """The answer of a transaction manager to a probe pod."""
+    manager = manager_in(world, component.site, component.pod)
+    if manager is None:
+        return None
+    return f"own={manager.key},;known={','.join(sorted(known_keys(world, manager)))},"
+
+
+def _height_and_peers(world: World, component: Component) -> str:
+    methods = ((1, "eth_blockNumber"), (2, "net_peerCount"))
+    calls = [{"jsonrpc": "2.0", "id": number, "method": method, "params": []} for number, method in methods]
+    return json.dumps(answer(world.ledger(Ledger), component, calls), separators=(",", ":"))
+
+
+def _list_peers(world: World, component: Component) -> str | None:
+    """The answer of a node's proxy to a probe pod."""
+    ledger = world.ledger(Ledger)
+    node = ledger.node(component.site, dict(component.pod))
+    if node is None:
+        return None
+    return f"own={node.key.public[:16]};peers={','.join(peer.key.public[:16] for peer in ledger.peers(node))}"
+
+
+#: path of the metrics -> name of the metric -> the fact that it shows
+_PAGES = {
+    "/metrics": {
+        "ethereum_blockchain_height": "height",
+        "ethereum_peer_count": "peers",
+        "besu_blockchain_chain_head_timestamp": "timestamp",
+        "besu_blockchain_chain_head_transaction_count": "transactions",
+    },
+    "/debug/metrics/prometheus": {"chain_head_block": "height", "p2p_peers": "peers"},
+}
+
+
+def answer_metrics(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+    """The answer to an HTTP request at a node's port for metrics. Names and paths are those of the real programs."""
+    facts = _read_facts(world, component)
+    is_besu = any("besu" in str(container.get("image")) for container in component.pod["spec"]["containers"])
+    names = _PAGES.get(path)
+    if names is None or facts is None or is_besu != (path == "/metrics"):
+        return HttpAnswer(404, b"404 page not found\n")
+    lines = [f"# TYPE {name} gauge\n{name} {facts[fact]}\n" for name, fact in names.items()]
+    return HttpAnswer(200, "".join(lines).encode())
+
+
+def _read_facts(world: World, component: Component) -> dict[str, int] | None:
+    """The node's state as its JSON-RPC interface reports it. None while it has no chain."""
+    methods: tuple[tuple[str, list[Any]], ...] = (
+        ("eth_blockNumber", []),
+        ("net_peerCount", []),
+        ("eth_getBlockByNumber", ["latest", False]),
+    )
+    calls = [{"jsonrpc": "2.0", "id": 1, "method": method, "params": params} for method, params in methods]
+    height, peers, block = (reply.get("result") for reply in answer(world.ledger(Ledger), component, calls))
+    if height is None or peers is None or block is None:
+        return None
+    return {
+        "height": int(height, 16),
+        "peers": int(peers, 16),
+        "timestamp": int(block["timestamp"], 16),
+        "transactions": len(block.get("transactions") or ()),
+    }
+
+
+SERVICES = PlatformServices(
+    http={"json-rpc": _answer_rpc, "ws": _answer_rpc, "tessera": _answer_tessera, "ethereum-metrics": answer_metrics},
+    pods={
+        "eth": _height_and_peers,
+        "upcheck": lambda world, component: "I'mup!",
+        "managers": _own_and_known_keys,
+        "peers": _list_peers,
+    },
+    follow=Ledger,
+)

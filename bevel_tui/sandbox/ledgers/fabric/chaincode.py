@@ -1,0 +1,391 @@
+"""Simulation of Fabric's chaincode Jobs: installation, approval, commit, first call (fabric-chaincode-*).
+
+The `World` stores installed packages and approved definitions. Sources are not fetched: every repository exists, and
+requires a password if the Job has a user for it.
+"""
+
+from __future__ import annotations
+
+import gzip
+import hashlib
+import io
+import json
+import re
+import shlex
+import tarfile
+import zlib
+from collections.abc import Sequence
+from typing import Any
+
+from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
+from bevel_tui.platforms.fabric.definitions.policies import parse_policy
+from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, KEPT_APPROVAL_LINE, read_sequence_lines
+from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, RunningNode, running_nodes
+from bevel_tui.sandbox.ledgers.fabric.channels import peer_certificate
+from bevel_tui.sandbox.ledgers.fabric.ledgers import (
+    InstalledPackage,
+    Ledgers,
+    SimulatedChannel,
+    SimulatedDefinition,
+    digest,
+)
+from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call, write_definition
+from bevel_tui.sandbox.workloads.connections import is_hung
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.shared_state import World
+
+_FOLDER = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
+
+
+def _package_label(context: PodContext) -> str:
+    return f"{context.env.get('CHAINCODE_NAME', '')}_{context.env.get('CHAINCODE_VERSION', '')}"
+
+
+def _read_certificate(context: PodContext, file: str = "admin/msp/tlscacerts/tlsca.crt") -> bytes:
+    """A certificate from the administrator's MSP. The peer command does not start without one."""
+    for part in ("cacerts/ca.crt", "keystore/server.key", "signcerts/server.crt"):
+        if b"BEGIN" not in context.files.get(f"{_FOLDER}/admin/msp/{part}", b""):
+            raise context.fail(
+                "Error: error getting endorser client: Cannot run peer because error when setting up MSP of type bccsp "
+                f"from directory {_FOLDER}/admin/msp: could not load a valid {part.partition('/')[0]}"
+            )
+    return context.files.get(f"{_FOLDER}/{file}", b"")
+
+
+async def _connect_peer(context: PodContext, url: str, trust: bytes) -> str:
+    host, _, port = url.partition(":")
+    purpose = f"Error: failed to retrieve endorser client: endorser client failed to connect to {url}"
+    return digest(await peer_certificate(context, host, int(port or 7051), trust, purpose))
+
+
+async def _connect_orderer(context: PodContext) -> None:
+    url = context.env.get("ORDERER_URL", "")
+    host, _, port = url.partition(":")
+    trust = context.files.get(f"{_FOLDER}/orderer/tls/ca.crt", b"")
+    purpose = f"Error: failed to create broadcast client: orderer client failed to connect to {url}"
+    await context.tls(host, int(port or 7050), trust, purpose=purpose)
+
+
+# ---------------------------------------------------------------- packages
+
+
+async def install(context: PodContext) -> None:
+    """installchaincode: peer0's Job builds the package, and the Jobs of other peers fetch it from peer0."""
+    label = _package_label(context)
+    peer = await _connect_peer(context, context.env.get("PEER_ADDRESS", ""), _read_certificate(context))
+    installed = context.world.ledger(Ledgers).installed.setdefault(peer, {})
+    source = _find_source(context)
+    if label in installed:
+        context.log(f"chaincode {label} is installed, skipping... ")
+        return
+    if context.env.get("PEER_NAME") == "peer0":
+        context.log("Packaging chaincode for the first peer")
+        package = InstalledPackage(
+            f"{label}:{hashlib.sha256(f'{context.namespace} {source} {label}'.encode()).hexdigest()}"
+        )
+    else:
+        first = await _connect_peer(context, context.env.get("PEER0_ADDRESS", ""), _read_certificate(context))
+        fetched = context.world.ledger(Ledgers).installed.get(first, {}).get(label)
+        context.log(f"Package Id Extracted {fetched.id if fetched else ''}")
+        if fetched is None:
+            raise context.fail(
+                "Error: The required parameter 'package-id' is empty. Rerun the command with --package-id"
+            )
+        package = fetched
+    installed[label] = package
+    context.log(f"Chaincode code package identifier: {package.id}\nChaincode installed for Fabric v.2.X")
+
+
+def _find_source(context: PodContext) -> str:
+    """The repository that the script clones."""
+    match = re.search(r"git clone https://([^:\s]*):\$git_password@(\S+) -b (\S+)", context.args)
+    if match is None:
+        raise context.fail("fatal: repository '' does not exist", 128)
+    user, url, branch = match.groups()
+    if user not in {"", "user"} and not context.files.get(f"{_FOLDER}/user_cred", b"").strip():
+        raise context.fail(f"Cloning into 'chaincode'...\nfatal: Authentication failed for 'https://{url}/'", 128)
+    return f"{url} {branch}"
+
+
+async def install_external(context: PodContext) -> None:
+    """instextcc: install a package with the server's address. The peer needs a suitable builder."""
+    label = _package_label(context)
+    peer = await _connect_peer(
+        context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context, "admin/msp/cacerts/ca.crt")
+    )
+    installed = context.world.ledger(Ledgers).installed.setdefault(peer, {})
+    if label in installed:
+        context.log(f"chaincode {label} is installed, skipping... ")
+        return
+    file = f"{context.env.get('CHAINCODE_MOUNT_PATH', '')}/{label}.tgz"
+    content = context.files.get(file)
+    if content is None:
+        raise context.fail(
+            f"Error: failed to read chaincode package at '{file}': open {file}: no such file or directory\n"
+            "Error while installing chaincode, exiting.."
+        )
+    metadata, connection = _unpack_package(context, content)
+    if metadata.get("label") != label:
+        raise context.fail("Error while installing chaincode, exiting..")
+    name = context.env.get("CORE_PEER_ID", "").partition(".")[0]
+    core = await context.read("ConfigMap", f"{name}-builders-config") or {}
+    if metadata.get("type") != "ccaas" or b"ccaas_builder" not in core.get("core.yaml", b""):
+        raise context.fail(
+            "Error: chaincode install failed with status: 500 - failed to invoke backing implementation of "
+            "'InstallChaincode': could not build chaincode: docker build failed: platform builder failed: Failed to "
+            f"generate a Dockerfile: Unknown chaincodeType: {str(metadata.get('type')).upper()}\n"
+            "Error while installing chaincode, exiting.."
+        )
+    package = InstalledPackage(f"{label}:{hashlib.sha256(content).hexdigest()}", str(connection.get("address")))
+    installed[label] = package
+    context.log(f"Chaincode code package identifier: {package.id}\nChaincode installed for Fabric v.2.X")
+
+
+def _unpack_package(context: PodContext, content: bytes) -> tuple[dict[str, Any], dict[str, Any]]:
+    def entry(data: bytes, name: str) -> bytes:
+        with tarfile.open(fileobj=io.BytesIO(gzip.decompress(data))) as archive:
+            member = archive.extractfile(name)
+            return b"" if member is None else member.read()
+
+    try:
+        code = entry(content, "code.tar.gz")
+        return json.loads(entry(content, "metadata.json")), json.loads(entry(code, "connection.json"))
+    except (OSError, EOFError, ValueError, KeyError, tarfile.TarError, zlib.error):
+        raise context.fail(
+            "Error: failed to get chaincode package: error reading as gzip stream\n"
+            "Error while installing chaincode, exiting.."
+        ) from None
+
+
+# ---------------------------------------------------------------- definitions
+
+
+def _find_channel(context: PodContext, *peers: str) -> SimulatedChannel:
+    """The channel that these peers have. They refuse administrators with a certificate of another CA."""
+    name = context.env.get("CHANNEL_NAME", "")
+    channel = context.world.ledger(Ledgers).channels.get(name)
+    if channel is None or any(peer not in channel.peers for peer in peers):
+        raise context.fail(f"Error: proposal failed with status: 500 - channel '{name}' not found")
+    member = context.env.get("CORE_PEER_LOCALMSPID", "")
+    if not channel.trusts(member, context.files.get(f"{_FOLDER}/admin/msp/cacerts/ca.crt", b"")):
+        raise context.fail(
+            f"Error: proposal failed with status: 500 - access denied: channel [{name}] creator org [{member}]"
+        )
+    return channel
+
+
+def _read_definition(context: PodContext, channel: SimulatedChannel) -> SimulatedDefinition:
+    policy = context.env.get("ENDORSEMENT_POLICIES", "")
+    if policy and not re.fullmatch(r'"[^"]*"', policy):
+        # the script evaluates its command, so a policy needs its own quotes
+        raise context.fail("sh: syntax error near unexpected token `('", 2)
+    policy = policy.strip('"')
+    if policy:
+        try:
+            parse_policy(policy)
+        except ValueError:
+            raise context.fail(f"Error: invalid signature policy: {policy}") from None
+    version, sequence = context.env.get("CHAINCODE_VERSION", ""), int(context.env.get("CHAINCODE_SEQUENCE", "1"))
+    if read_sequence_lines()[0] in context.args:
+        current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
+        sequence = 1 if current is None else current.sequence + (current.version != version)
+    collections = context.files.get(COLLECTIONS_FILE, b"").decode().strip()
+    return SimulatedDefinition(version, sequence, context.env.get("INIT_REQUIRED") == "true", policy, collections)
+
+
+async def approve(context: PodContext) -> None:
+    """approvechaincode: approve a definition for the package at the organization's peer."""
+    name, label = context.env.get("CHAINCODE_NAME", ""), _package_label(context)
+    peer = await _connect_peer(context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context))
+    channel = _find_channel(context, peer)
+    definition = _read_definition(context, channel)
+    approvals = channel.approvals.setdefault((name, definition.sequence), {})
+    member = context.env.get("CORE_PEER_LOCALMSPID", "")
+    old_approval = approvals.get(member)
+    holders = channel.private.setdefault((name, definition.sequence, member), set())
+    own_peers = {
+        candidate for candidate, node in running_nodes(context.world, PEER_PORT).items() if _is_beside(context, node)
+    }
+    if old_approval is not None and old_approval.version == definition.version:
+        if holders & own_peers:
+            context.log(
+                f"chaincode {name} with version {definition.version} and sequence {definition.sequence} is approved in "
+                f"channel {context.env.get('CHANNEL_NAME')}, skipping... "
+            )
+            return
+        if KEPT_APPROVAL_LINE in context.args:
+            context.log(f"Channel {context.env.get('CHANNEL_NAME')} already has the approval of {member}, skipping...")
+            return
+        raise context.fail(
+            "Error: proposal failed with status: 500 - failed to invoke backing implementation of "
+            "'ApproveChaincodeDefinitionForMyOrg': could not serialize chaincode parameters to state: could not query "
+            "metadata for namespace: private data matching public hash version is not available\nChaincode approve failed."
+        )
+    # the script uses grep, so it also finds a label that contains this one
+    package_ids = [
+        p.id for known_label, p in context.world.ledger(Ledgers).installed.get(peer, {}).items() if label in known_label
+    ]
+    context.log(f"Package Id Extracted {' '.join(package_ids)}")
+    if len(package_ids) != 1:
+        raise context.fail("Error: trailing args detected\nChaincode approve failed.")
+    await _connect_orderer(context)
+    current = channel.committed.get(name)
+    expected = current.sequence + 1 if current else 1
+    if definition.sequence not in {expected, expected - 1 or 1}:
+        raise context.fail(
+            "Error: proposal failed with status: 500 - failed to invoke backing implementation of "
+            f"'ApproveChaincodeDefinitionForMyOrg': requested sequence is {definition.sequence}, but new definition must "
+            f"be sequence {expected}\nChaincode approve failed."
+        )
+    approvals[member] = definition
+    write_definition(
+        context, channel, "ApproveChaincodeDefinitionForMyOrg", name, definition.version, definition.sequence, [peer]
+    )
+    holders |= own_peers & channel.peers
+    context.log("Chaincode approve was successful.")
+
+
+def _is_beside(context: PodContext, node: RunningNode) -> bool:
+    """Whether a node runs in the Job's namespace, and therefore belongs to the same organization."""
+    return node.site is context.site and node.pod["metadata"]["namespace"] == context.namespace
+
+
+async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
+    """The (MSP, peer) of every endorser of the command, verified with the mounted CA certificates."""
+    names = context.env.get("ENDORSING_ORG_NAMES", "").split()
+    addresses = context.env.get("ENDORSERS_CORE_PEER_ADDR", "").split()
+    if not names or len(names) != len(addresses):
+        raise context.fail("Error: number of peer addresses does not match the number of TLS root cert files")
+    endorsers = []
+    for name, address in zip(names, addresses, strict=True):
+        file = f"{_FOLDER}/endorsers/{name}/msp/cacerts/ca.crt"
+        if file not in context.files:
+            raise context.fail(f"Error: failed to read TLS root cert file: open {file}: no such file or directory")
+        peer = await _connect_peer(context, address, context.files[file])
+        endorsers.append((identify_node(context.world, peer, PEER_PORT)[0], peer))
+    return endorsers
+
+
+async def commit(context: PodContext) -> None:
+    """commitchaincode: needs the approval of this definition by a majority of the channel's organizations."""
+    name = context.env.get("CHAINCODE_NAME", "")
+    peer = await _connect_peer(context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context))
+    channel = _find_channel(context, peer)
+    definition = _read_definition(context, channel)
+    if channel.committed.get(name) == definition:
+        context.log(
+            f"chaincode {name} with version {definition.version} and sequence {definition.sequence} is committed in "
+            f"channel {context.env.get('CHANNEL_NAME')}, skipping... "
+        )
+        return
+    endorsers = await _connect_endorsers(context)
+    _find_channel(context, *(peer for _, peer in endorsers))
+    approvals = channel.approvals.get((name, definition.sequence), {})
+    for member, _ in endorsers:
+        if approvals.get(member) != definition:
+            raise context.fail(
+                "Error: proposal failed with status: 500 - failed to invoke backing implementation of "
+                f"'CommitChaincodeDefinition': chaincode definition not agreed to by this org ({member})"
+            )
+    await _connect_orderer(context)
+    if len(endorsers) * 2 <= len(channel.members):
+        raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
+    channel.committed[name] = definition
+    peers = [endorser for _, endorser in endorsers]
+    write_definition(
+        context, channel, "CommitChaincodeDefinition", name, definition.version, definition.sequence, peers
+    )
+    context.log("committed with status (VALID)")
+
+
+async def invoke(context: PodContext) -> None:
+    """invokechaincode: the first call, executed by a peer of every endorsing organization."""
+    name = context.env.get("CHAINCODE_NAME", "")
+    endorsers = await _connect_endorsers(context)
+    arguments = _read_arguments(context)
+    channel = _find_channel(context, *(peer for _, peer in endorsers))
+    failed = "Error: endorsement failure during invoke. response: status:500 message:"
+    definition = channel.committed.get(name)
+    if definition is None:
+        raise context.fail(
+            f'{failed}"make sure the chaincode {name} has been successfully defined on channel '
+            f'{context.env.get("CHANNEL_NAME")} and try again: chaincode {name} not found"'
+        )
+    if not definition.init_required:
+        raise context.fail(f"{failed}\"chaincode '{name}' does not require initialization but called as init\"")
+    for _, peer in endorsers:
+        call_chaincode(context, name, definition, peer, failed)
+    if channel.initialized.get(name) == definition.sequence:
+        refused = f"{failed}\"chaincode '{name}' is already initialized but called as init\""
+        if INIT_ONCE_LINE not in context.args:
+            raise context.fail(refused)
+        context.log(refused)
+        return
+    await _connect_orderer(context)
+    if not is_endorsed(channel, definition, [member for member, _ in endorsers]):
+        raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
+    channel.initialized[name] = definition.sequence
+    peers = [peer for _, peer in endorsers]
+    write_call(context, channel, name, arguments, version=definition.version, endorsers=peers)
+    context.log("Chaincode invoke successful. result: status:200 ")
+
+
+def is_endorsed(channel: SimulatedChannel, definition: SimulatedDefinition, members: Sequence[str]) -> bool:
+    """Whether peers of these organizations (MSPs) satisfy a chaincode's policy. The channel's own policy is a majority."""
+    if definition.policy:
+        return parse_policy(definition.policy).is_satisfied_by(members)
+    return len(channel.members.keys() & members) * 2 > len(channel.members)
+
+
+def _read_arguments(context: PodContext) -> list[str]:
+    """The call's arguments for the peer command, after the script has evaluated its command line."""
+    text = context.env.get("INVOKE_ARGUMENTS", "")
+    try:
+        shell_words = shlex.split(f"""'{{"Args":'[{text}]'}}'""")
+        if len(shell_words) > 1:
+            raise context.fail(f'Error: unknown command "{shell_words[1]}" for "peer chaincode invoke"')
+        arguments = json.loads(shell_words[0])["Args"]
+    except ValueError:
+        raise context.fail(
+            f"Error: chaincode argument error: invalid character {text[:1]!r} looking for beginning of value"
+        ) from None
+    return [str(argument) for argument in arguments]
+
+
+def call_chaincode(context: PodContext, name: str, definition: SimulatedDefinition, peer: str, failed: str) -> None:
+    """Call the chaincode on a peer. Raises ContainerFailed with `failed` and the peer's message."""
+    if problem := find_launch_problem(context.world, name, definition, peer):
+        raise context.fail(f'{failed}"error in simulation: {problem}"')
+
+
+def find_launch_problem(world: World, name: str, definition: SimulatedDefinition, peer: str) -> str:
+    """The message of a peer that cannot run a chaincode. Empty if it can."""
+    package = world.ledger(Ledgers).installed.get(peer, {}).get(f"{name}_{definition.version}")
+    if package is None:
+        return f"chaincode {name} not found"
+    problem = "" if package.address is None else _find_server_problem(world, package)
+    return problem and f"failed to execute transaction: could not launch chaincode {package.id}: {problem}"
+
+
+def _find_server_problem(world: World, package: InstalledPackage) -> str:
+    """Empty if the peers reach the chaincode's server, and if it serves the installed package."""
+    host, _, port = str(package.address).partition(":")
+    if not host.endswith(".svc.cluster.local"):
+        return ""  # a server that nobody simulates
+    namespace = host.split(".")[1]
+    # the name is resolved in the cluster of the organization's peer
+    for site in world.sites.values():
+        if site.view.get("Namespace", None, namespace) is None:
+            continue
+        try:
+            component = in_cluster(world, site, host, int(port))
+        except Unreachable as error:
+            return f"error creating grpc connection to {package.address}: {error}"
+        if component is not None and is_hung(world, component):
+            return "timeout expired while executing transaction"
+        variables = component.pod["spec"]["containers"][0].get("env") or () if component else ()
+        package_id = next((e.get("value") for e in variables if e["name"] == "CHAINCODE_ID"), None)
+        if package_id != package.id:
+            return f"chaincode registration failed: chaincode id is {package_id}"
+    return ""

@@ -1,0 +1,173 @@
+"""Simulation of the Jobs that update a channel's configuration: create, sign, submit.
+
+The update is JSON. The administrator's certificate identifies a signer, as for a real orderer.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import json
+from typing import Any
+
+from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
+from bevel_tui.sandbox.ledgers.fabric.channels import channel_of
+from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+
+async def update(context: PodContext) -> None:
+    """channel-update, and the object that `keep` stores afterwards."""
+    name, member = context.env.get("CHANNEL_NAME", ""), context.env.get("MEMBER", "")
+    joins = context.env.get("JOINS") == "true"
+    admin = _administrator_hash(context)
+    handed = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
+    if not joins and member == context.env.get("CORE_PEER_LOCALMSPID") and handed == NOTHING.encode():
+        context.log(f"Nothing to do: {member} is not in {name}.")
+        await _store_update(context, NOTHING)
+        return
+    channel = await channel_of(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
+    orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
+    if leaver := context.env.get("ORDERER_NAME", ""):
+        orderer = next((address for address in channel.consenters if address.startswith(f"{leaver}.")), leaver)
+    batch = {
+        key: item
+        for value in json.loads(context.env.get("BATCH", "{}")).values()
+        for key, item in value["value"].items()
+    }
+    subject = "its batch settings" if batch else orderer or member
+    if batch:
+        is_done = batch.items() <= channel.batch.items()
+    else:
+        is_done = ((orderer in channel.consenters) if orderer else (member in channel.members)) == joins
+    if is_done:
+        context.log(f"Nothing to do: the configuration of {name} says so of {subject} already.")
+        await _store_update(context, NOTHING)
+        return
+    if handed is not None:
+        document = _read_update(context, handed)
+    else:
+        header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
+        document = {
+            "simulated": True,
+            "batch": batch,
+            "leaver": leaver,
+            **header,
+            **_make_change(context, member, orderer, joins),
+            "signatures": {},
+        }
+    if tuple(document[key] for key in ("channel", "member", "joins", "orderer")) != (name, member, joins, orderer):
+        raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
+    document["signatures"][context.env.get("CORE_PEER_LOCALMSPID", "")] = admin
+    if "orderer update -f update.pb" in context.args:
+        _submit_update(context, channel, document)
+    else:
+        context.log(f"{context.env.get('CORE_PEER_LOCALMSPID')} has signed the update of {name}.")
+    await _store_update(context, base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode())
+
+
+def _administrator_hash(context: PodContext) -> str:
+    """The hash of the administrator's certificate. The peer command does not start without a complete MSP."""
+    for part in ("cacerts/ca.crt", "keystore/server.key", "signcerts/server.crt"):
+        if b"BEGIN" not in context.files.get(f"/crypto/msp/{part}", b""):
+            raise context.fail(
+                "Error: error getting endorser client for channel: Cannot run peer because error when setting up MSP of "
+                f"type bccsp from directory /crypto/msp: could not load a valid {part.partition('/')[0]}"
+            )
+    return digest(context.files["/crypto/msp/signcerts/server.crt"])
+
+
+def _make_change(context: PodContext, member: str, orderer: str, joins: bool) -> dict[str, Any]:
+    """The change in the configuration that the first Job makes."""
+    if not joins:
+        return {}
+    if orderer:
+        certificate = context.files.get("/certificate/servercrt", b"")
+        if b"BEGIN CERTIFICATE" not in certificate:
+            raise context.fail("sh: can't open /certificate/servercrt: no such file", 2)
+        return {"certificate": digest(certificate)}
+    file = f"/definition/{context.env.get('DEFINITION', '')}"
+    try:
+        defined = json.loads(context.files.get(file, b""))
+    except ValueError:
+        raise context.fail(f"jq: Bad JSON in --slurpfile new {file}: Could not open {file}", 2) from None
+    if defined.get("organization") != member:
+        raise context.fail("configtxlator: error: Error computing update: no differences detected")
+    host, port = context.env.get("ANCHOR_HOST", ""), context.env.get("ANCHOR_PORT", "")
+    if not host or not port.isdigit():
+        raise context.fail("jq: invalid JSON text passed to --argjson", 2)
+    return {"admin": defined["admin"], "authority": defined.get("authority", ""), "anchor": f"{host}:{port}"}
+
+
+def _read_update(context: PodContext, handed: bytes) -> dict[str, Any]:
+    if handed.strip() == NOTHING.encode():
+        raise context.fail("The update that was handed over is empty.")
+    try:
+        document: dict[str, Any] = json.loads(base64.b64decode(handed))
+    except (ValueError, binascii.Error):
+        raise context.fail("configtxlator: error: Error decoding: error unmarshalling: unexpected EOF") from None
+    return document
+
+
+def _submit_update(context: PodContext, channel: SimulatedChannel, document: dict[str, Any]) -> None:
+    """Accept an update like an orderer: it must be based on the present configuration and signed by more than half of
+    the concerned organizations."""
+    name, member, orderer = document["channel"], document["member"], document["orderer"]
+    refused = f"Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel '{name}'"
+    batch = document["batch"]
+    group = f"/Channel/{'Orderer' if orderer or batch else 'Application'}"
+    if not channel.led:
+        raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
+    if not batch and document["sequence"] != channel.sequence:  # batch settings have versions of their own
+        raise context.fail(
+            f"{refused}: error authorizing update: error validating ReadSet: readset expected key [Group]  {group} at "
+            f"version {document['sequence']}, but got version {channel.sequence}"
+        )
+    administrators = channel.members
+    if orderer or batch:
+        ordering = [msp for msp in channel.block["orderer"] if msp not in channel.former_ordering]
+        administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in ordering}
+    signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
+    if len(signed) * 2 <= len(administrators):
+        raise context.fail(
+            f"{refused}: error authorizing update: error validating DeltaSet: policy for [Group]  {group} "
+            f"not satisfied: implicit policy evaluation failed - {len(signed)} sub-policies were satisfied, but this "
+            f"policy requires {len(administrators) // 2 + 1} of the 'Admins' sub-policies to be satisfied"
+        )
+    if orderer and member not in signed and not document.get("leaver"):
+        raise context.fail(f"{refused}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
+    if batch:
+        channel.batch |= batch
+    elif orderer:
+        _update_consenters(channel, document)
+    elif document["joins"]:
+        channel.members[member] = document["admin"]
+        channel.authority_keys[member] = document["authority"]
+        channel.anchors.add(document["anchor"].partition(":")[0])
+    else:
+        del channel.members[member]
+        channel.revocations.pop(member, None)
+        channel.authority_keys.pop(member, None)
+    if batch:
+        changed = sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
+    else:
+        channel.sequence += 1
+        changed = ["Orderer/ConsensusType"] if orderer else [f"Application/{member}"]
+    write_configuration(context, channel, changed, sorted(signed))
+    context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
+
+
+def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> None:
+    if document["joins"]:
+        channel.consenters[document["orderer"]] = document["certificate"]
+        return
+    channel.orderers.discard(channel.consenters.pop(document["orderer"]))
+    zone = document["orderer"].partition(".")[2]
+    if document.get("leaver") and all(address.partition(".")[2] != zone for address in channel.consenters):
+        channel.former_ordering.add(document["member"])
+
+
+async def _store_update(context: PodContext, encoded: str) -> None:
+    if not await context.write("ConfigMap", context.release, {UPDATE_KEY: encoded}):
+        await context.replace(context.release, {UPDATE_KEY: encoded})

@@ -1,0 +1,196 @@
+"""The Gateway service of simulated peers, for `bevel-tui contract` and for Fabric's SDKs.
+
+Signatures, members, definitions, servers and policies are checked as by real peers. No chaincode runs: every function returns nothing.
+"""
+
+from __future__ import annotations
+
+import base64
+import itertools
+from dataclasses import dataclass
+
+from cryptography import x509
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
+
+from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
+from bevel_tui.platforms.fabric.contracts import messages
+from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
+from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
+from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
+from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
+from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
+from bevel_tui.sandbox.workloads.connections import can_connect
+from bevel_tui.sandbox.workloads.shared_state import Component, World
+
+#: the peers' own chaincodes, which a majority endorses
+_SYSTEM = dict.fromkeys(("_lifecycle", "qscc"), SimulatedDefinition("syscc", 1, False, ""))
+_POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name == "ENDORSEMENT_POLICY_FAILURE")
+
+
+@dataclass(frozen=True, slots=True)
+class _Call:
+    """A call whose sender is verified. `creator` is a SerializedIdentity."""
+
+    channel: SimulatedChannel
+    transaction: str
+    creator: bytes
+    chaincode: str
+    definition: SimulatedDefinition
+    arguments: list[bytes]
+
+
+def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
+    """The channel of a request. `signed` has the content in field 1 and the creator's signature in field 2. Raises GrpcError."""
+    channel = world.ledger(Ledgers).channels.get(name)
+    if channel is None or digest(component.certificate or b"") not in channel.peers:
+        raise GrpcError(Status.UNAVAILABLE, f"channel does not exist: {name}")
+    denied = GrpcError(
+        Status.PERMISSION_DENIED, f"access denied: channel [{name}] creator org [{read_text(creator, 1)}]"
+    )
+    try:
+        certificate = x509.load_pem_x509_certificate(read_bytes(creator, 2))
+        if certificate.serial_number in read_serials(channel.revocations.get(read_text(creator, 1), ())):
+            raise denied
+        key = certificate.public_key()
+        if not isinstance(key, ec.EllipticCurvePublicKey) or read_text(creator, 1) not in channel.members:
+            raise denied
+        key.verify(read_bytes(signed, 2), read_bytes(signed, 1), ec.ECDSA(hashes.SHA256()))
+    except (ValueError, InvalidSignature):
+        raise denied from None
+    return channel
+
+
+def _read_call(world: World, component: Component, signed: bytes, proposal_payload: bytes) -> _Call:
+    """The call in a signed proposal or transaction; both begin with the same header. Raises GrpcError."""
+    header = read_bytes(signed, 1, 1)
+    creator, channel_name = read_bytes(header, 2, 1), read_text(header, 1, 4)
+    channel = _open_channel(world, component, channel_name, creator, signed)
+    specification = read_bytes(proposal_payload, 1, 1)
+    name = read_text(specification, 2, 2)
+    definition = channel.committed.get(name) or _SYSTEM.get(name)
+    if definition is None:
+        raise GrpcError(
+            Status.FAILED_PRECONDITION, f"No metadata was found for chaincode {name} in channel {channel_name}"
+        )
+    return _Call(
+        channel,
+        read_text(header, 1, 5),
+        creator,
+        name,
+        definition,
+        read_fields(read_bytes(specification, 3)).get(1, []),
+    )
+
+
+def _find_peers(world: World, call: _Call, component: Component) -> tuple[dict[str, str], list[bytes]]:
+    """A peer that can run the chaincode for each organization (MSP), the sender's first; and the ErrorDetail of each that cannot."""
+    peers: dict[str, str] = {}
+    refusals = []
+    for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
+        if peer not in call.channel.peers or not can_connect(component.site, node.site):
+            continue
+        if world.troubles.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT):
+            continue
+        msp, _ = identify_node(world, peer, blocks.PEER_PORT)
+        if call.chaincode not in _SYSTEM and (
+            problem := find_launch_problem(world, call.chaincode, call.definition, peer)
+        ):
+            refusals.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, f"error in simulation: {problem}")))
+        else:
+            peers.setdefault(msp, peer)
+    return dict(sorted(peers.items(), key=lambda item: (item[0] != read_text(call.creator, 1), item[0]))), refusals
+
+
+def _refuse(refusals: list[bytes]) -> GrpcError:
+    if not refusals:
+        return GrpcError(
+            Status.FAILED_PRECONDITION, "no combination of peers can be derived which satisfy the endorsement policy"
+        )
+    message = "failed to collect enough transaction endorsements, see attached details for more info"
+    details = [(3, encode((1, "type.googleapis.com/gateway.ErrorDetail"), (2, refusal))) for refusal in refusals]
+    return GrpcError(Status.ABORTED, message, encode((1, Status.ABORTED), (2, message), *details))
+
+
+def _answer_call(call: _Call) -> bytes:
+    """The message Response. Only the peers' own chaincodes have something to say."""
+    payload = b""
+    if (call.chaincode, call.arguments[:1]) == ("qscc", [b"GetChainInfo"]):
+        payload = encode((1, call.channel.height))
+    elif (call.chaincode, call.arguments[:1]) == ("_lifecycle", [b"QueryChaincodeDefinitions"]):
+        payload = encode(
+            *(
+                (1, encode((1, name), (2, one.sequence), (3, one.version)))
+                for name, one in call.channel.committed.items()
+            )
+        )
+    return encode((1, 200), (3, payload))
+
+
+def evaluate(world: World, component: Component, request: bytes) -> bytes:
+    """Gateway.Evaluate."""
+    signed = read_bytes(request, 3)
+    call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
+    peers, refusals = _find_peers(world, call, component)
+    if not peers:
+        raise _refuse(refusals)
+    return encode((1, _answer_call(call)))
+
+
+def endorse(world: World, component: Component, request: bytes) -> bytes:
+    """Gateway.Endorse: the named organizations endorse, or else the fewest that satisfy the policy."""
+    signed = read_bytes(request, 3)
+    call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
+    peers, refusals = _find_peers(world, call, component)
+    endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
+    if not endorsers:
+        groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
+        endorsers = next((group for group in groups if is_endorsed(call.channel, call.definition, group)), [])
+    if not endorsers or not peers.keys() >= set(endorsers):
+        raise _refuse(refusals)
+    identities = (identify_node(world, peers[msp], blocks.PEER_PORT) for msp in endorsers)
+    endorsements = [(2, encode((1, encode((1, msp), (2, certificate))))) for msp, certificate in identities]
+    endorsed_action = encode((1, encode((2, encode((3, _answer_call(call)))))), *endorsements)
+    # without the transient data
+    action = encode((1, encode((1, read_bytes(signed, 1, 2, 1)))), (2, endorsed_action))
+    header = read_bytes(signed, 1, 1)
+    payload = encode((1, header), (2, encode((1, encode((1, read_bytes(header, 2)), (2, action))))))
+    return encode((1, encode((1, payload))))
+
+
+def submit(world: World, component: Component, request: bytes) -> bytes:
+    """Gateway.Submit: the transaction is in a block at once."""
+    envelope = read_bytes(request, 3)
+    action = read_bytes(envelope, 1, 2, 1, 2)
+    call = _read_call(world, component, envelope, read_bytes(action, 1))
+    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    leader = blocks.find_leader(world, call.channel, orderers)
+    if leader is None or not can_connect(component.site, orderers[leader].site):
+        raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
+    endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
+    creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
+    identities = [base64.b64encode(endorser).decode() for endorser in endorsers]
+    is_valid = is_endorsed(call.channel, call.definition, [read_text(endorser, 1) for endorser in endorsers])
+    transaction = describe_call(creator, call.chaincode, call.definition.version, call.arguments, identities)
+    add_block(world, call.channel, {**transaction, "id": call.transaction}, 0 if is_valid else _POLICY_FAILURE)
+    return b""
+
+
+def report_status(world: World, component: Component, signed: bytes) -> bytes:
+    """Gateway.CommitStatus."""
+    channel = _open_channel(world, component, read_text(signed, 1, 2), read_bytes(signed, 1, 3), signed)
+    for number, block in enumerate(channel.blocks, start=1):
+        if block.transaction["id"] == read_text(signed, 1, 1):
+            return encode((1, block.code), (2, number))
+    raise GrpcError(Status.DEADLINE_EXCEEDED, "context deadline exceeded")
+
+
+METHODS = {
+    messages.EVALUATE: evaluate,
+    messages.ENDORSE: endorse,
+    messages.SUBMIT: submit,
+    messages.COMMIT_STATUS: report_status,
+}

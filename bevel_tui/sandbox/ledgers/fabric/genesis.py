@@ -1,0 +1,241 @@
+"""Simulation of Fabric's genesis Job, which reads every organization's material and creates a block for each channel
+(fabric-genesis)."""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import hashlib
+import json
+import re
+from typing import Any
+
+import yaml
+
+from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.fabric.ledgers import digest
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+_ABSENT = "Certficates absent in kuberenetes secrets"  # so spelled in the chart's script
+
+
+async def genesis(context: PodContext) -> None:
+    """generate-artifacts: read mounted files from handoffs, and the namespace's own Secrets."""
+    await vault_token(context)
+    members = {
+        name: await _read_member(context, name) for name in _find_names(r"getMSPCerts admin-msp \S+/(\S+)", context)
+    }
+    for name, member in members.items():
+        member["config"] = await _config_digest(context, name)
+    for orderer, owner in re.findall(r"getOrdererTLSCerts ([^\s$]+) \S+/(\S+)", context.args):
+        if owner in members:
+            members[owner]["orderers"][orderer] = await _orderer_digest(context, orderer, owner)
+    profiles = _read_profiles(context)
+    for name in _find_names(r"writeNewOrg (\S+)-new-data", context):
+        await _write_definition(context, name, members)
+    if "2.5" not in context.env.get("NETWORK_VERSION", "2.5"):
+        await _write_transactions(context, profiles, members)
+        return
+    for channel in _find_names(r"writeSafeSecret (\S+)-genesis \1\.genesis\.block", context):
+        block = _make_block(context, channel, profiles, members)
+        context.log("version 2.5.x")
+        await _write_config_map(context, f"{channel}-genesis", block)
+
+
+async def _write_config_map(context: PodContext, name: str, document: dict[str, Any]) -> None:
+    if await context.read("ConfigMap", name) is None:
+        encoded = base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode()
+        await context.write("ConfigMap", name, {f"{name}_base64": encoded})
+
+
+async def _write_definition(context: PodContext, name: str, members: dict[str, dict[str, Any]]) -> None:
+    """``configtxgen -printOrg``: an organization's part of a channel's configuration."""
+    (msp,) = _find_names(rf"-printOrg (\S+) > {name}_new", context)
+    if name not in members or _read_owners(context).get(msp) != name:
+        raise context.fail(f"[common.tools.configtxgen] doPrintOrg -> FATA Organization {msp} not found")
+    member = members[name]
+    document = {
+        "simulated": True,
+        "organization": msp,
+        **{k: member[k] for k in ("ca", "authority", "admin", "config")},
+    }
+    if await context.read("ConfigMap", f"{name}-new-data") is None:
+        await context.write("ConfigMap", f"{name}-new-data", {f"{name}-new-data": json.dumps(document, sort_keys=True)})
+
+
+async def _write_transactions(
+    context: PodContext, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
+) -> None:
+    """2.2: the system channel's block, and for each channel the transactions that create it and set anchors."""
+    system = profiles.get("OrdererGenesis") or {}
+    consortiums = {
+        name: [o["Name"] for o in consortium["Organizations"]]
+        for name, consortium in (system.get("Consortiums") or {}).items()
+    }
+    if _find_names(r"writeSafeSecret (syschannel)-genesis", context):
+        context.log("version 2.2.x syschannel genesis")
+        consortium = [member for organization_names in consortiums.values() for member in organization_names]
+        block = _make_block(
+            context, "OrdererGenesis", {"OrdererGenesis": {**system, "Consortium": consortium}}, members
+        )
+        await _write_config_map(
+            context, "syschannel-genesis", {**block, "channel": "syschannel", "consortium": consortium}
+        )
+    for channel in _find_names(r"writeSafeSecret (\S+)-channeltx \1\.tx", context):
+        profile = profiles.get(channel)
+        if profile is None:
+            raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
+        application = (profile.get("Application") or {}).get("Organizations") or ()
+        names = [o["Name"] for o in application]
+        context.log("version 2.2.x")
+        await _write_config_map(
+            context,
+            f"{channel}-channeltx",
+            {"simulated": True, "channel": channel, "consortium": profile.get("Consortium"), "application": names},
+        )
+        for organization in application:
+            owner = _read_owners(context)[organization["Name"]]
+            anchors = [f"{a['Host']}:{a['Port']}" for a in organization.get("AnchorPeers") or ()]
+            if not anchors:
+                raise context.fail(
+                    "[common.tools.configtxgen] doOutputAnchorPeersUpdate -> FATA no anchor peers for "
+                    f"{organization['Name']}"
+                )
+            document = {"simulated": True, "channel": channel, "organization": organization["Name"], "anchors": anchors}
+            await _write_config_map(context, f"{channel}-{owner}-anchortx", document)
+
+
+def _find_names(pattern: str, context: PodContext) -> list[str]:
+    names = (name for name in re.findall(pattern, context.args) if "$" not in name)
+    return list(dict.fromkeys(names))
+
+
+async def _read_member(context: PodContext, name: str) -> dict[str, Any]:
+    handed = context.files.get(f"/templates/{name}.json")
+    if handed is not None:
+        data = _decode_secret(context, f"{name}.json", handed)
+    else:
+        secret = await context.read("Secret", "admin-msp")
+        if secret is None:
+            raise context.fail(_ABSENT)
+        data = secret
+    for key in ("admincerts", "cacerts", "tlscacerts"):
+        if b"BEGIN CERTIFICATE" not in data.get(key, b""):
+            folder = f"/templates/crypto-config/organizations/{name}/msp/{key}"
+            raise context.fail(
+                f"[common.tools.configtxgen] func1 -> PANI Could not load MSP of {name}MSP: "
+                f"could not load a valid ca certificate from directory {folder}"
+            )
+    return {
+        "ca": _hash_data(data["cacerts"]),
+        "authority": digest(data["cacerts"]),
+        "admin": digest(data["admincerts"]),
+        "orderers": {},
+        "config": "",
+    }
+
+
+def _decode_secret(context: PodContext, name: str, handed: bytes) -> dict[str, bytes]:
+    """The data of a Secret from a handoff, which is JSON."""
+    try:
+        data = json.loads(handed)["data"]
+        return {key: base64.b64decode(value) for key, value in data.items()}
+    except (ValueError, KeyError, TypeError, AttributeError, binascii.Error):
+        raise context.fail(f"jq: error: {name}: Cannot read the handed-over Secret", 5) from None
+
+
+async def _config_digest(context: PodContext, name: str) -> str:
+    """The MSP's config.yaml, for organizations with peers."""
+    if f"/templates/{name}-config-file.json" not in context.args:
+        return ""
+    handed = context.files.get(f"/templates/{name}-config-file.json")
+    if handed is not None:
+        try:
+            return _hash_data(str(json.loads(handed)["data"]["mspConfig"]).encode())
+        except (ValueError, KeyError, TypeError):
+            raise context.fail(f"jq: error: {name}-config-file.json: no mspConfig", 5) from None
+    after = context.args.split(f"/templates/{name}-config-file.json", 1)[1]
+    match = re.search(r"kubectl get configmap (\S+)-msp-config", after)
+    config_map = await context.read("ConfigMap", f"{match.group(1)}-msp-config") if match else None
+    if config_map is None:
+        raise context.fail("MSP Config absent in Kuberenetes")
+    return _hash_data(config_map.get("mspConfig", b""))
+
+
+async def _orderer_digest(context: PodContext, orderer: str, owner: str) -> str:
+    handed = context.files.get(f"/templates/{orderer}-orderer-tls.json")
+    if handed is None:
+        secret = await context.read("Secret", f"{orderer}-tls")
+        if secret is None:
+            raise context.fail(_ABSENT)
+        return digest(secret.get("servercrt", b""))
+    folder = f"${{OUTPUT_PATH_PEER}}/{owner}/orderers/{orderer}/tls"
+    if f"> {folder}/server.crt" in context.args and f"mkdir -p {folder}" not in context.args:
+        # the chart's defect: it does not create the directory for orderers of other organizations
+        path = folder.replace("${OUTPUT_PATH_PEER}", "/templates/crypto-config/organizations")
+        raise context.fail(f"bash: line 1: {path}/server.crt: No such file or directory")
+    return digest(_decode_secret(context, f"{orderer}-orderer-tls.json", handed).get("servercrt", b""))
+
+
+def _read_profiles(context: PodContext) -> dict[str, Any]:
+    text = context.text("/templates/configtx.yaml")
+    try:
+        document = yaml.safe_load(text)
+        return dict(document["Profiles"] or {})
+    except (yaml.YAMLError, KeyError, TypeError):
+        raise context.fail(
+            "[common.tools.configtxgen.localconfig] Load -> PANI Error reading configuration: "
+            "While parsing config: configtx.yaml"
+        ) from None
+
+
+def _read_owners(context: PodContext) -> dict[str, str]:
+    """The organization whose folder has the certificates of each MSP."""
+    organizations = yaml.safe_load(context.text("/templates/configtx.yaml"))["Organizations"]
+    return {organization["Name"]: organization["MSPDir"].split("/")[-2] for organization in organizations}
+
+
+def _make_block(
+    context: PodContext, channel: str, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
+) -> dict[str, Any]:
+    profile = profiles.get(channel)
+    if profile is None:
+        raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
+    ordering = profile.get("Orderer") or {}
+    consenters = (ordering.get("EtcdRaft") or {}).get("Consenters") or []
+    participants = profile.get("Consortium") if channel == "OrdererGenesis" else None
+    if participants is None:
+        participants = [o["Name"] for o in (profile.get("Application") or {}).get("Organizations") or ()]
+    orderers = [o["Name"] for o in ordering.get("Organizations") or ()]
+    owners = _read_owners(context)
+    for name in [*participants, *orderers]:
+        if owners[name] not in members:
+            raise context.fail(
+                f"[common.tools.configtxgen] func1 -> PANI Error loading MSP configuration for org: {name}"
+            )
+    block_consenters = []
+    for consenter in consenters:
+        match = re.search(r"organizations/([^/]+)/orderers/([^/]+)/tls", consenter["ServerTLSCert"])
+        certificate = members.get(match.group(1), {}).get("orderers", {}).get(match.group(2)) if match else None
+        if certificate is None:
+            raise context.fail(
+                "[common.tools.configtxgen] func1 -> PANI Error creating consensus metadata: cannot load client cert "
+                f"for consenter {consenter['Host']}:{consenter['Port']}: open {consenter['ServerTLSCert']}: "
+                "no such file or directory"
+            )
+        block_consenters.append({"host": consenter["Host"], "port": consenter["Port"], "certificate": certificate})
+    used = {name: members[owners[name]] for name in dict.fromkeys([*participants, *orderers])}
+    return {
+        "simulated": True,
+        "channel": channel,
+        "application": participants,
+        "orderer": orderers,
+        "consenters": block_consenters,
+        "organizations": {
+            name: {key: m[key] for key in ("ca", "authority", "admin", "config")} for name, m in used.items()
+        },
+    }
+
+
+def _hash_data(data: bytes) -> str:
+    return hashlib.sha256(data.strip()).hexdigest()

@@ -1,0 +1,154 @@
+"""Simulation of Fabric's orderers: they join channels (osnadmin), and Raft's leader remembers the blocks of each one.
+
+An orderer that returns with an empty volume or a copy cannot follow a leader that remembers its blocks. It ends each time,
+until another leader is elected or the leader has been restarted.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import json
+import re
+from typing import Any
+
+from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
+from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.volumes import certificate_of, forget_node, is_empty
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+from bevel_tui.sandbox.workloads.shared_state import World
+
+
+async def create(context: PodContext) -> None:
+    """createchannel (2.5): every listed orderer joins with the genesis block through its admin port, inside the
+    cluster.
+
+    Like the real script, it continues after errors of single orderers. Only the patched script fails at the end.
+    """
+    name = context.env.get("CHANNEL_NAME", "")
+    block = _read_block(context, name)
+    if await context.read("Secret", "admin-msp") is None:
+        raise context.fail("osnadmin: error: admin-msp: secret not found")
+    pairs = re.findall(r'ORDERER_NAME=(\S+)[\s\S]*?ORDERER_URL="([^"]*)"', context.args)
+    orderers = list(dict.fromkeys((n, url) for n, url in pairs if "$" not in n))
+    if not orderers:
+        raise context.fail("osnadmin: error: no orderers are listed")
+    absent = []
+    for orderer, url in orderers:
+        try:
+            await _join_channel(context, name, block, orderer, url)
+        except ContainerFailed as error:
+            context.log(error.message)
+            absent.append(orderer)
+    if absent and EVERY_ORDERER_LINE in context.args:
+        raise context.fail(f"Error: these orderers are not in channel {name}: {' '.join(absent)}")
+
+
+async def _join_channel(context: PodContext, name: str, block: dict[str, Any], orderer: str, url: str) -> None:
+    for part in ("msp", "tls"):
+        if await context.read("Secret", f"{orderer}-{part}") is None:
+            raise context.fail(
+                f'Error from server (NotFound): secrets "{orderer}-{part}" not found\n'
+                "osnadmin: error: tls: failed to find any PEM data in certificate input"
+            )
+    tls_secret = await context.read("Secret", f"{orderer}-tls") or {}
+    host, _, port = url.partition(":")
+    purpose = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
+    orderer_digest = digest(await context.tls(host, int(port or 7055), tls_secret.get("cacrt", b""), purpose=purpose))
+    channels = context.world.ledger(Ledgers).channels
+    channel = channels.get(name)
+    if channel is None or channel.block != block:
+        channel = channels[name] = _create_channel(block, channel)
+    if orderer_digest in channel.orderers or orderer_digest in channel.outsiders:
+        context.log(f"Channel {name}, is already created for url: {url}")
+        return
+    context.log("Creating channel.....")
+    leadership = leadership_of(context.world, channel)
+    if leadership is None and orderer_digest in channel.progress:
+        channel.emptied.add(orderer_digest)
+        if 2 * len(channel.emptied) > len(channel.consenters):
+            emptied = channel.emptied
+            channel = channels[name] = _create_channel(block, channel)
+            channel.orderers |= emptied
+            channel.outsiders = {node: height for node, height in channel.outsiders.items() if node not in emptied}
+    channel.orderers.add(orderer_digest)
+    context.log(f'Status: 201\n{{"name": "{name}", "status": "active", "consensusRelation": "consenter"}}')
+    if leadership is not None and channel.progress.get(orderer_digest) == leadership:
+        channel.returned.add(orderer_digest)
+        _end_orderer(context.world, orderer_digest, channel)
+    note_progress(context.world, channel)
+
+
+def _create_channel(block: dict[str, Any], former: SimulatedChannel | None) -> SimulatedChannel:
+    """A channel with a new first block. Nodes that have a channel with this name keep that one."""
+    channel = SimulatedChannel(block)
+    if former is not None:
+        nodes = former.peers | former.orderers
+        channel.outsiders = {**former.outsiders, **{node: former.heights.get(node, former.height) for node in nodes}}
+    return channel
+
+
+def _read_block(context: PodContext, name: str) -> dict[str, Any]:
+    data = next((d for p, d in context.files.items() if p.endswith("/genesis.block.base64")), b"")
+    try:
+        block: dict[str, Any] = json.loads(base64.b64decode(data))
+    except (ValueError, binascii.Error):
+        raise context.fail(
+            "osnadmin: error: reading config block: proto: cannot parse invalid wire-format data"
+        ) from None
+    if block.get("channel") != name:
+        raise context.fail(f"osnadmin: error: config block is for channel {block.get('channel')}, not {name}")
+    return block
+
+
+async def start_orderer(context: PodContext) -> None:
+    """The start of an orderer."""
+    orderer = certificate_of(context, blocks.ORDERER_PORT)
+    if orderer is None:
+        return
+    volumes = context.world.ledger(Ledgers).volumes
+    former_volume = volumes.get(orderer)
+    empty = is_empty(context, orderer)
+    for channel in context.world.ledger(Ledgers).channels.values():
+        if empty:
+            forget_node(channel, orderer)
+        elif former_volume not in {None, volumes.get(orderer)} and orderer in channel.progress:
+            channel.returned.add(orderer)  # a copy lacks the entries since its backup
+        note_progress(context.world, channel)
+        if orderer in channel.returned and channel.progress.get(orderer) == leadership_of(context.world, channel):
+            raise context.fail("\n".join(_panic_lines(channel)), 2)
+        channel.returned.discard(orderer)
+
+
+def leadership_of(world: World, channel: SimulatedChannel) -> tuple[str, float] | None:
+    """The present leader and the time of its start. After a restart it no longer remembers the blocks of the others."""
+    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    leader = blocks.find_leader(world, channel, orderers)
+    return None if leader is None else (leader, world.ready_since.get(orderers[leader].pod["metadata"]["uid"], 0.0))
+
+
+def note_progress(world: World, channel: SimulatedChannel) -> None:
+    """Let the leader learn the blocks of the running orderers."""
+    leadership = leadership_of(world, channel)
+    if leadership is not None:
+        for orderer in channel.orderers & blocks.running_nodes(world, blocks.ORDERER_PORT).keys() - channel.returned:
+            channel.progress[orderer] = leadership
+
+
+def _panic_lines(channel: SimulatedChannel) -> tuple[str, str]:
+    """The last lines of an orderer that is behind its own past (go.etcd.io/etcd/raft: log.go, commitTo)."""
+    message = (
+        f"tocommit({channel.height}) is out of range [lastIndex(1)]. Was the raft log corrupted, truncated, or lost?"
+    )
+    return f"PANI 03c {message} channel={channel.block.get('channel')}", f"panic: {message}"
+
+
+def _end_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
+    node = blocks.running_nodes(world, blocks.ORDERER_PORT).get(orderer)
+    if node is None:
+        return
+    meta = node.pod["metadata"]
+    for container in world.running.get((node.site.name, meta["namespace"], meta["name"]), ()):
+        if container.name == "fabric-orderer":
+            container.end(2, *_panic_lines(channel))

@@ -1,0 +1,152 @@
+"""Simulated Jobs of `bevel-tui renew`. The CA enrols known keys again, and nodes report their certificates and the
+channels in which they are consenters (`platforms.fabric.renewal.renewal_job`)."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import ssl
+from datetime import UTC, datetime
+from typing import Any
+
+from cryptography import x509
+
+from bevel_tui.platforms.fabric.exposure.password_names import MOUNT_PATH, identity_key
+from bevel_tui.platforms.fabric.renewal.renewal_channels import CHANGES
+from bevel_tui.platforms.fabric.renewal.renewal_job import PATIENCE
+from bevel_tui.records.restricted_job import MARK
+from bevel_tui.sandbox.ledger_certificates import issue_again
+from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.metrics import active_consenters, leader_of, running_orderers
+from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+from bevel_tui.sandbox.workloads.shared_state import Component
+
+
+async def play(context: PodContext) -> None:
+    """Run all tasks in the container's arguments, in order."""
+    for task in context.pod["spec"]["containers"][0].get("args") or ():
+        kind, *arguments = str(task).split(" ")
+        if kind == "enrol":
+            context.log(f"{MARK} {await _enrol_again(context, *arguments)}")
+        else:
+            context.log(f"{MARK} node {arguments[0]} {await _check_node(context, *arguments[1:5])}")
+    context.log(f"{MARK} end")
+
+
+async def _enrol_again(
+    context: PodContext, number: str, identity: str, profile: str, secret: str, certificate: str, key: str, hosts: str
+) -> str:
+    old = context.files.get(f"/keys/{secret}/{certificate}", b"")
+    if b"PRIVATE KEY" not in context.files.get(f"/keys/{secret}/{key}", b""):
+        return f"refused {number} Could not read private key from /keys/{secret}/{key}"
+    trust = context.files.get("/keys/ca/tls.crt", b"")
+    try:
+        await context.tls(f"ca.{context.namespace}", 7054, trust, purpose="curl: (7)")
+    except ContainerFailed as error:
+        if "is valid for" not in error.message:  # the script connects with the name in the certificate
+            return f"refused {number} null {error.message}"
+    database = find_database(context.world, trust)
+    if not database.accepts(identity, context.text(f"{MOUNT_PATH}/{identity_key(identity)}") or f"{identity}-pw"):
+        return f'refused {number} [{{"code":20,"message":"Authentication failure"}}]'
+    ca = await context.read("Secret", CA_SECRET) or {}
+    host_names = [host for host in hosts.split(",") if host != "-"]
+    database.issued.append(
+        issue_again(old, host_names, ca["tls.crt"], ca["tls.key"], attributes=database.attributes.get(identity))
+    )
+    return f"certificate {number} {base64.b64encode(database.issued[-1]).decode()}"
+
+
+async def _check_node(context: PodContext, host: str, port: str, fingerprint: str, channels: str) -> str:
+    state, channel_states = "silent", list[dict[str, Any]]()
+    for _ in range(PATIENCE // 2):
+        component = context.find_component(f"{host}:{port}")
+        state, channel_states = _node_state(context, component, fingerprint, channels == "channels")
+        if state == "well":
+            break
+        await context.world.clock.sleep(2.0)
+    return f"{state} {json.dumps(channel_states, separators=(',', ':'))}"
+
+
+def _node_state(
+    context: PodContext, component: Component | None, fingerprint: str, asks: bool
+) -> tuple[str, list[dict[str, Any]]]:
+    if component is None or component.certificate is None:
+        return "silent", []
+    served_fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(component.certificate.decode())).hexdigest()
+    if fingerprint not in {"-", served_fingerprint}:
+        return "other-certificate", []
+    if not asks:
+        return "well", []
+    me = digest(component.certificate)
+    running = running_orderers(context.world)
+    channel_states = [
+        {
+            "name": name,
+            "consensusRelation": "consenter" if me in channel.consenters.values() else "follower",
+            "status": "active",
+            "height": 1 + channel.sequence,
+            "leads": leader_of(channel, active_consenters(channel, running)) == me,
+        }
+        for name, channel in context.world.ledger(Ledgers).channels.items()
+        if me in channel.orderers
+    ]
+    if not channel_states:
+        return "no-channels", []
+    return "well" if all(
+        channel_state["consensusRelation"] == "consenter" for channel_state in channel_states
+    ) else "no-consenter", channel_states
+
+
+async def change_channels(context: PodContext) -> None:
+    """The Job that replaces an organization's certificates in its channels (`platforms.fabric.renewal.renewal_channels`)."""
+    signer = context.files.get("/msp/signcerts/server.crt", b"")
+    for name in context.pod["spec"]["containers"][0].get("args") or ():
+        try:
+            state = await _change_channel(context, context.world.ledger(Ledgers).channels.get(str(name)), signer)
+        except ContainerFailed as error:
+            state = f"failed {error.message}"
+        context.log(f"{MARK} channel {name} {state}")
+    context.log(f"{MARK} end")
+
+
+async def _change_channel(context: PodContext, channel: SimulatedChannel | None, signer: bytes) -> str:
+    trust = context.files.get("/orderer/ca.crt", b"")
+    host, _, port = context.env["ORDERERS"].split(" ")[0].partition(":")
+    orderer_digest = digest(await context.tls(host, int(port), trust, purpose="Error: failed to create deliver client"))
+    if channel is None or orderer_digest not in channel.orderers or not channel.led:
+        return "failed Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader"
+    if x509.load_pem_x509_certificate(signer).not_valid_after_utc < datetime.now(UTC):
+        return "failed Error: the identity expired"
+    msp = context.env["CORE_PEER_LOCALMSPID"]
+    old, new = (_hash_certificate(base64.b64decode(context.env[key])) for key in ("OLD", "NEW"))
+    kind = next(kind for kind, change in CHANGES.items() if change in context.env["CHANGE"])
+    if kind == "revoke":
+        lists, wanted = channel.revocations.setdefault(msp, set()), set(json.loads(context.text(context.env["LISTS"])))
+        has_changed = not wanted <= lists
+        lists |= wanted
+        for text in lists:
+            context.log(f"{MARK} list {channel.block['channel']} {text}")
+    elif kind == "replace":
+        if channel.authorities.get(msp) not in {old, new}:
+            return "unknown"
+        has_changed = channel.authorities[msp] != new
+        channel.authorities[msp] = new
+    else:
+        # an administrator's first signature uses the certificate in the genesis
+        old_administrators = channel.administrators.setdefault(msp, {_hash_certificate(signer)})
+        new_administrators = old_administrators | {new} if kind == "add" else old_administrators - {old}
+        has_changed = new_administrators != old_administrators
+        if has_changed and _hash_certificate(signer) not in old_administrators:
+            return f"failed Error: policy for [Value]  /Channel/Orderer/{msp}/MSP not satisfied"
+        channel.administrators[msp] = new_administrators
+    if has_changed:
+        channel.sequence += 1
+        write_configuration(context, channel, [f"Channel/{msp}/MSP"], [msp], signer)
+    return "done"
+
+
+def _hash_certificate(pem: bytes) -> str:
+    return hashlib.sha256(pem.strip()).hexdigest()

@@ -1,0 +1,70 @@
+"""The answers of simulated operations services, CAs and peers."""
+
+from __future__ import annotations
+
+import base64
+import json
+from typing import TYPE_CHECKING, Any
+
+from bevel_tui.sandbox.clock import timestamp
+from bevel_tui.sandbox.ledgers.fabric.gateway import METHODS
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.metrics import metrics_page
+from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
+
+if TYPE_CHECKING:
+    from bevel_tui.sandbox.workloads.shared_state import Component, World
+
+_SOCKET = "/var/run/docker.sock"
+#: the answer of a peer on a node without Docker, whose socket the chart configures (CORE_VM_ENDPOINT)
+_NO_DOCKER = {
+    "component": "docker",
+    "reason": "failed to connect to Docker daemon: Cannot connect to the Docker daemon at "
+    "unix:///host/var/run/docker.sock. Is the docker daemon running?",
+}
+
+
+def _json_answer(document: dict[str, Any], status: int = 200) -> HttpAnswer:
+    return HttpAnswer(status, json.dumps(document).encode(), "application/json")
+
+
+def _answer_operations(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+    if path == "/healthz":
+        asks_docker = any(
+            (v.get("hostPath") or {}).get("path") == _SOCKET for v in component.pod["spec"].get("volumes") or ()
+        )
+        # nodes have Docker if a peer has built a chaincode
+        installed = world.ledger(Ledgers).installed.values()
+        if asks_docker and not any(package.address is None for has in installed for package in has.values()):
+            health = {"status": "Service Unavailable", "time": timestamp(), "failed_checks": [_NO_DOCKER]}
+            return _json_answer(health, 503)
+        return _json_answer({"status": "OK", "time": timestamp()})
+    # a CA has no such page
+    if path == "/logspec" and all(container["name"] != "ca" for container in component.pod["spec"]["containers"]):
+        return HttpAnswer(204, b"") if method == "PUT" else _json_answer({"spec": "info"})
+    if path == "/version":
+        return _json_answer({"CommitSHA": "simulated", "Version": "simulated"})
+    if path == "/metrics" and (text := metrics_page(world, component)) is not None:
+        return HttpAnswer(200, text.encode())
+    return HttpAnswer(404, b"404 page not found\n")
+
+
+def _answer_ca(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+    if path not in {"/cainfo", "/api/v1/cainfo"}:
+        errors = [{"code": 20, "message": "Authentication failure"}]
+        return _json_answer({"result": None, "errors": errors, "messages": [], "success": False}, 401)
+    containers = component.pod["spec"].get("containers") or ()
+    env = {e["name"]: e.get("value", "") for c in containers for e in c.get("env") or ()}
+    result = {
+        "CAName": env.get("FABRIC_CA_SERVER_CA_NAME", ""),
+        "CAChain": base64.b64encode(component.certificate or b"").decode(),
+        "Version": "simulated",
+    }
+    return _json_answer({"result": result, "errors": [], "messages": [], "success": True})
+
+
+SERVICES = PlatformServices(
+    http={"fabric-operations": _answer_operations, "fabric-ca": _answer_ca},
+    grpc=METHODS,
+    pods={"healthz": lambda world, component: '{"status":"OK"}'},
+)

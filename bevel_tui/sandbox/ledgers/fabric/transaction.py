@@ -1,0 +1,85 @@
+"""Simulation of the pod that sends a test transaction: peers endorse a call, orderers add it to a block, and peers
+receive the block (`platforms.fabric.health.transaction`)."""
+
+from __future__ import annotations
+
+import json
+
+from bevel_tui.protobuf import encode
+from bevel_tui.records.restricted_job import MARK
+from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric.chaincode import call_chaincode, is_endorsed
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
+from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+
+
+async def play(context: PodContext) -> None:
+    """Print the same lines as the script."""
+    name, channel_name = context.env["CHAINCODE"], context.env["CHANNEL"]
+    try:
+        for line in await _send_transaction(context, name, channel_name):
+            context.log(f"{MARK} {line}")
+    except ContainerFailed as error:
+        context.log(f"{MARK} refused {name} {error.message}")
+
+
+async def _send_transaction(context: PodContext, name: str, channel_name: str) -> list[str]:
+    world, peers = context.world, dict[str, str]()
+    for endorser in context.env["ENDORSERS"].split():
+        organization, _, address = endorser.partition("=")
+        trust = f"/keys/endorsers/{organization}/msp/cacerts/ca.crt"
+        peers[endorser] = await _connect_node(context, address, trust, "failed to retrieve endorser client")
+    channel = world.ledger(Ledgers).channels.get(channel_name)
+    if channel is None or any(peer not in channel.peers for peer in peers.values()):
+        raise context.fail(f"proposal failed with status: 500 - channel '{channel_name}' not found")
+    if name not in channel.committed:
+        raise context.fail(f"endorsement failure during invoke: chaincode {name} not found")
+    for endorser, peer in peers.items():
+        try:
+            call_chaincode(context, name, channel.committed[name], peer, "endorsement failure during query: ")
+        except ContainerFailed as error:
+            return [f"silent {endorser} {error.message}"]
+    await _connect_orderer(context)
+    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    if blocks.find_leader(world, channel, orderers) is None:
+        raise context.fail("got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
+    endorsers = [identify_node(world, peer, blocks.PEER_PORT)[0] for peer in peers.values()]
+    if not is_endorsed(channel, channel.committed[name], endorsers):
+        raise context.fail("transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
+    begun, number = world.clock.now(), channel.height
+    arguments = json.loads(context.env["CALL"] or context.env["METADATA"])["Args"]
+    version = channel.committed[name].version
+    transaction = write_call(context, channel, name, arguments, version=version, endorsers=peers.values())
+    await world.clock.sleep(1.0)
+    lines = [f"sent {transaction} {name}:{arguments[0]} {begun:.2f} {world.clock.now():.2f}"]
+    running = blocks.running_nodes(world, blocks.PEER_PORT)
+    for endorser, peer in peers.items():
+        has = peer in running and blocks.block_height(world, channel, peer, running[peer], orderers) > number
+        lines.append(
+            f"read {endorser} {_encode_header(number) if has else f'- no such transaction ID [{transaction}] in index'}"
+        )
+    return lines
+
+
+async def _connect_orderer(context: PodContext) -> None:
+    """Connect to the first orderer that answers."""
+    *other_addresses, last_address = context.env["ORDERERS"].split()
+    for address in other_addresses:
+        try:
+            await _connect_node(context, address, "/keys/orderer/tls/ca.crt", "")
+        except ContainerFailed:
+            continue
+        return
+    await _connect_node(context, last_address, "/keys/orderer/tls/ca.crt", "orderer client failed to connect to")
+
+
+async def _connect_node(context: PodContext, address: str, trust: str, purpose: str) -> str:
+    host, _, port = address.partition(":")
+    certificate = await context.tls(host, int(port), context.files.get(trust, b""), purpose=f"{purpose}: {address}")
+    return digest(certificate)
+
+
+def _encode_header(number: int) -> str:
+    """The first bytes of a block with this number, as the peer command prints them."""
+    return encode((1, encode((1, number), (2, bytes(32)), (3, bytes(32)))))[:16].hex()

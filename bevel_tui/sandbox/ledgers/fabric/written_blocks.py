@@ -1,0 +1,186 @@
+"""The content of blocks in simulated channels, in the form in which a pod prints them (`platforms.fabric.ledger.ledger_script`)."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
+from bevel_tui.protobuf import encode
+from bevel_tui.sandbox.clock import moment
+from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, WrittenBlock
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.pod_requirements import environment
+from bevel_tui.sandbox.workloads.service_backends import of_pod
+from bevel_tui.sandbox.workloads.shared_state import World
+
+_CALL, _CONFIG = 3, 1
+
+
+def write_call(
+    context: PodContext,
+    channel: SimulatedChannel,
+    chaincode: str,
+    arguments: Sequence[str | bytes],
+    *,
+    version: str = "syscc",
+    endorsers: Iterable[str] = (),
+    written: Sequence[str] = (),
+) -> str:
+    """Add a block with the call of a chaincode by the pod's organization, and return the transaction's id.
+
+    `endorsers` are peers by the digest of their certificate.
+    """
+    identities = (identify_node(context.world, endorser, blocks.PEER_PORT) for endorser in endorsers)
+    serialized = [serialize_identity(*identity) for identity in identities]
+    transaction = describe_call(_find_creator(context), chaincode, version, arguments, serialized)
+    return add_block(context.world, channel, {**transaction, "written": list(written)})
+
+
+def describe_call(
+    creator: Mapping[str, str], chaincode: str, version: str, arguments: Sequence[str | bytes], endorsers: Sequence[str]
+) -> dict[str, Any]:
+    """A transaction for `add_block` that reads and writes nothing. `endorsers` are results of `serialize_identity`."""
+    return {
+        "type": _CALL,
+        "creator": creator,
+        "chaincode": chaincode,
+        "version": version,
+        "arguments": [
+            base64.b64encode(each if isinstance(each, bytes) else each.encode()).decode() for each in arguments
+        ],
+        "endorsers": endorsers,
+        "read": [],
+        "written": [],
+        "private": [],
+        "event": None,
+        "message": "",
+    }
+
+
+def write_definition(
+    context: PodContext,
+    channel: SimulatedChannel,
+    function: str,
+    name: str,
+    version: str,
+    sequence: int,
+    endorsers: Iterable[str],
+) -> None:
+    """Add a block in which an organization approves the definition of a chaincode, or commits it."""
+    definition = encode((1, sequence), (2, name), (3, version))
+    key = f"_lifecycle/namespaces/fields/{name}/Sequence"
+    written = [key] if function == "CommitChaincodeDefinition" else []
+    write_call(context, channel, "_lifecycle", (function, definition), endorsers=endorsers, written=written)
+
+
+def write_configuration(
+    context: PodContext, channel: SimulatedChannel, changed: Sequence[str], signers: Sequence[str], signer: bytes = b""
+) -> None:
+    """Add a block with an update of the channel's configuration. `signers` are organizations (MSPs). `signer` is the
+    certificate of the pod's organization, if the pod does not mount it."""
+    creator = make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer) if signer else _find_creator(context)
+    add_block(
+        context.world, channel, {"type": _CONFIG, "creator": creator, "signers": [*signers], "changed": [*changed]}
+    )
+
+
+def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str, Any], code: int = 0) -> str:
+    """Add a block with one transaction and its validation code. Return the transaction's id, which is made if it has none."""
+    number = len(channel.blocks) + 1
+    written_at = moment()
+    content = json.dumps({**transaction, "number": number, "time": written_at.isoformat()}, sort_keys=True).encode()
+    transaction_id = (
+        str(transaction.get("id") or hashlib.sha256(content).hexdigest()) if transaction["type"] == _CALL else ""
+    )
+    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    leader = blocks.find_leader(world, channel, orderers)
+    identity = identify_node(world, leader, blocks.ORDERER_PORT) if leader else ("", b"")
+    header = encode((1, encode((1, base64.b64decode(serialize_identity(*identity))))))
+    channel.blocks.append(
+        WrittenBlock(
+            transaction={**transaction, "id": transaction_id, "time": written_at.strftime("%Y-%m-%dT%H:%M:%S.%fZ")},
+            previous=_hash_last_block(channel),
+            data=hashlib.sha256(content).digest(),
+            orderer=base64.b64encode(encode((2, header))).decode(),
+            code=code,
+        )
+    )
+    return transaction_id
+
+
+def print_block(name: str, channel: SimulatedChannel, number: int, node: str = "") -> str:
+    """The line for a block from `node`, as jq prints it."""
+    if number:
+        block = channel.blocks[number - 1]
+    else:
+        members = sorted(channel.block["application"])
+        created = {"id": hashlib.sha256(name.encode()).hexdigest(), "time": channel.created, "type": _CONFIG}
+        block = WrittenBlock({**created, "creator": None, "members": members}, b"", _hash_first_data(channel), "")
+    transaction = dict(block.transaction)
+    identities = [transaction["creator"]]
+    transaction["creator"] = 0
+    if "endorsers" in transaction:
+        identities += dict.fromkeys(transaction["endorsers"])
+        transaction["endorsers"] = [identities.index(endorser) for endorser in transaction["endorsers"]]
+    line = {
+        "channel": name,
+        "node": node,
+        "number": str(number),
+        "previous": base64.b64encode(block.previous).decode() or None,
+        "data": base64.b64encode(block.data).decode(),
+        "orderer": block.orderer,
+        "codes": base64.b64encode(bytes([block.code])).decode(),
+        "count": 1,
+        "start": 0,
+        "identities": identities,
+        "transactions": [transaction],
+    }
+    return json.dumps(line, separators=(",", ":"))
+
+
+def _hash_last_block(channel: SimulatedChannel) -> bytes:
+    if not channel.blocks:
+        return bytes.fromhex(hash_header(0, b"", _hash_first_data(channel)))
+    last = channel.blocks[-1]
+    return bytes.fromhex(hash_header(len(channel.blocks), last.previous, last.data))
+
+
+def _hash_first_data(channel: SimulatedChannel) -> bytes:
+    return hashlib.sha256(json.dumps(channel.block, sort_keys=True).encode()).digest()
+
+
+# ---------------------------------------------------------------- identities
+
+
+def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
+    """The MSP and the certificate (PEM) of a running peer or orderer. Nodes of the sandbox sign with their TLS
+    certificate."""
+    running = blocks.running_nodes(world, port).get(node)
+    if running is None:
+        return "", b""
+    site, pod = running.site, running.pod
+    settings = {k: v for c in pod["spec"]["containers"] for k, v in environment(site.view, dict(pod), c).items()}
+    component = of_pod(world, site, pod, port)
+    msp = settings.get("CORE_PEER_LOCALMSPID") or settings.get("ORDERER_GENERAL_LOCALMSPID") or ""
+    return msp, (component.certificate if component is not None else None) or b""
+
+
+def serialize_identity(msp: str, certificate: bytes) -> str:
+    """An identity as in blocks, in Base64 [fabric-protos: msp/identities.proto, SerializedIdentity]."""
+    return base64.b64encode(encode((1, msp), (2, certificate))).decode()
+
+
+def _find_creator(context: PodContext) -> dict[str, str]:
+    """The administrator whose key the pod mounts."""
+    signer = next((data for path, data in context.files.items() if path.endswith("msp/signcerts/server.crt")), b"")
+    return make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer)
+
+
+def make_creator(msp: str, certificate: bytes) -> dict[str, str]:
+    """The sender of a transaction, as configtxlator prints it."""
+    return {"id_bytes": base64.b64encode(certificate).decode(), "mspid": msp}

@@ -1,0 +1,481 @@
+"""Simulated containers of the Indy charts: keys, genesis, stewards, and registrations."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from bevel_tui.platforms.indy.transaction import ADMIN, POOL, READ, WRITE
+from bevel_tui.records.objects import get_labels
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.ledgers.common import jobs
+from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.indy.keys import format_json, new_identity, verkey_of
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.pod_requirements import read_value
+from bevel_tui.sandbox.workloads.shared_state import Component, World
+
+_CALL = re.compile(r"\$\(generate_identity (\S+) (trustees|endorsers|stewards)\)")
+#: prevent_injections of images/indy-key-mgmt/src/identity_crypto_generator.py
+_INJECTION = re.compile(r"\b(?:SELECT|INSERT|UPDATE|DELETE|DROP|UNION|CREATE|ALTER|EXEC|--)\b", re.IGNORECASE)
+_PERSON = re.compile(r'echo "(?P<role>Trustee|Steward): (?P<name>[^"]+)"')
+_ARGUMENT = re.compile(r'--arg (client_ip|client_port|node_ip|node_port) "?([^"\s\\]*)')
+_MAPS = {"dtg": "domain_transactions_genesis", "ptg": "pool_transactions_genesis"}
+#: suffixes of the Secrets from which the node's init container writes key files
+_NODE_SECRETS = (
+    "node-public-bls-keys",
+    "node-private-bls-keys",
+    "node-private-private-keys",
+    "node-public-public-keys",
+    "node-private-sig-keys",
+    "node-public-verif-keys",
+    "client-private-private-keys",
+    "client-public-public-keys",
+    "client-private-sig-keys",
+    "client-public-verif-keys",
+)
+
+
+# ---------------------------------------------------------------- keys
+
+
+class PoolNode(NamedTuple):
+    """A NODE transaction. The addresses are IP address and port, for other nodes and for clients."""
+
+    verkey: str
+    node_address: tuple[str, int]
+    client_address: tuple[str, int]
+
+
+@dataclass(slots=True)
+class Pools:
+    """The contents of ledgers in addition to their genesis, by `ledger_id`. `identities`: DID -> (verification key,
+    role); `joined_nodes`: NODE transactions by alias; `known`: name of a node -> (number of its identities, Unix time of
+    the pool's signature)."""
+
+    identities: dict[str, dict[str, tuple[str, str]]] = field(default_factory=dict)
+    joined_nodes: dict[str, dict[str, PoolNode]] = field(default_factory=dict)
+    known: dict[str, dict[str, tuple[int, int]]] = field(default_factory=dict)
+    #: the Unix time of each identity and node, by ledger, then by DID or alias
+    times: dict[str, dict[str, int]] = field(default_factory=dict)
+
+    def write_identity(self, ledger: str, did: str, verkey: str, role: str) -> None:
+        """Add a NYM transaction to the domain ledger."""
+        self.identities.setdefault(ledger, {})[did] = (verkey, role)
+        self.times.setdefault(ledger, {})[did] = int(time.time())
+
+    def write_node(self, ledger: str, alias: str, node: PoolNode) -> None:
+        """Add a NODE transaction to the pool ledger."""
+        self.joined_nodes.setdefault(ledger, {})[alias] = node
+        self.times.setdefault(ledger, {})[alias] = int(time.time())
+
+
+async def keys(context: PodContext) -> None:
+    """generate-keys: create about twelve Secrets for each identity, and keep existing ones.
+
+    Each run creates new keys. The patched script stores them in a Secret until all others are written.
+    """
+    await vault_token(context)
+    context.log("Generating the secrets for each identity")
+    for name, _ in _CALL.findall(context.args):
+        if _INJECTION.search(name):
+            raise context.fail("ValueError: Invalid input. Detected potential SQL injection attempt.")
+        secret_texts = {secret: format_json(value) for secret, value in new_identity(name).secrets.items()}
+        patched, unfinished = "keysToWrite" in context.args, f"{name}-unfinished"
+        if patched:
+            secret_texts = await _keys_to_write(context, name, secret_texts, unfinished)
+        for secret, text in secret_texts.items():
+            if await context.read("Secret", secret) is None:
+                await context.write("Secret", secret, {"value": text})
+        if patched:
+            await context.remove("Secret", unfinished)
+
+
+async def _keys_to_write(
+    context: PodContext, name: str, secret_texts: dict[str, str], unfinished: str
+) -> dict[str, str]:
+    """The keys of an interrupted run, or else the new ones."""
+    unfinished_data = await context.read("Secret", unfinished)
+    if unfinished_data is not None:
+        return dict(json.loads(unfinished_data["value"]))
+    secrets_exist = [await context.read("Secret", secret) is not None for secret in secret_texts]
+    if any(secrets_exist) and not all(secrets_exist) and context.env.get("VAULT_TYPE") != "hashicorp":
+        raise context.fail(f"Error: some Secrets of identity {name} are missing. Restore them.")
+    await context.write("Secret", unfinished, {"value": json.dumps(secret_texts)})
+    return secret_texts
+
+
+async def keys_cleanup(context: PodContext) -> None:
+    """cleanup-keys: delete the Secrets of all identities in the script, with settings.removeKeysOnDelete."""
+    for name, _ in _CALL.findall(context.args):
+        for secret in new_identity(name).secrets:
+            if await context.read("Secret", secret) is not None:
+                await context.remove("Secret", secret)
+
+
+# ---------------------------------------------------------------- genesis
+
+
+async def genesis(context: PodContext) -> None:
+    """The genesis Job: write both genesis files from the public keys and the addresses in its script.
+
+    The script has no ``set -e``. A missing ConfigMap results in empty texts, and only the last command decides the
+    exit code.
+    """
+    if "Secondary Genesis" in context.args:
+        context.log("Secondary Genesis, config maps are created from local files.")
+        return
+    domain: list[str] = []
+    pool: list[str] = []
+    first = trustee = ""
+    people = list(_PERSON.finditer(context.args))
+    for number, person in enumerate(people):
+        name = person["name"]
+        context.log(person[0].removeprefix('echo "').removesuffix('"'))
+        key_data = await context.read("ConfigMap", f"{name}-keys") or {}
+        public = {key: value.decode().strip().strip('"') for key, value in key_data.items()}
+        did, verkey = public.get("did", ""), public.get("verkey", "")
+        if person["role"] == "Trustee":
+            metadata = {"from": first} if first else {}
+            first, trustee = first or did, did
+            domain.append(_format_nym(name, did, verkey, "0", metadata, len(domain) + 1))
+            continue
+        domain.append(_format_nym(name, did, verkey, "2", {"from": trustee}, len(domain) + 1))
+        end = people[number + 1].start() if number + 1 < len(people) else len(context.args)
+        node_arguments = dict(_ARGUMENT.findall(context.args[person.end() : end]))
+        pool.append(_format_node(context, name, public, node_arguments, len(pool) + 1))
+    code = 0
+    for (name, key), lines in zip(_MAPS.items(), (domain, pool), strict=True):
+        code = await _create_configmap(context, name, key, "\n".join(lines))
+    if code:
+        raise context.fail("", code)
+
+
+async def _create_configmap(context: PodContext, name: str, key: str, text: str) -> int:
+    """Run ``kubectl create configmap`` and return its exit code. The patched script accepts an existing ConfigMap
+    with the same text."""
+    context.log(text)
+    if re.search(rf"kubectl get configmap --namespace \S+ {name}\b", context.args):
+        configmap_data = await context.read("ConfigMap", name)
+        if configmap_data is not None and configmap_data.get(key, b"").decode() == text:
+            return 0
+    if await context.write("ConfigMap", name, {key: text}):
+        return 0
+    context.log(f'error: failed to create configmap: configmaps "{name}" already exists')
+    return 1
+
+
+def _format_nym(name: str, did: str, verkey: str, role: str, metadata: dict[str, str], number: int) -> str:
+    data = {"alias": name, "dest": did, "role": role, "verkey": verkey}
+    return format_json(
+        {
+            "reqSignature": {},
+            "txn": {"data": data, "metadata": metadata, "type": "1"},
+            "txnMetadata": {"seqNo": number},
+            "ver": "1",
+        }
+    )
+
+
+def _format_node(
+    context: PodContext, name: str, public: Mapping[str, str], node_arguments: Mapping[str, str], number: int
+) -> str:
+    try:
+        ports = {key: int(node_arguments.get(key, "")) for key in ("client_port", "node_port")}
+    except ValueError:
+        raise context.fail(f"jq: error: cannot parse '{node_arguments.get('node_port', '')}' as number", 5) from None
+    data = {
+        "alias": name,
+        "blskey": public.get("blspub", ""),
+        "blskey_pop": public.get("blspop", ""),
+        "client_ip": node_arguments.get("client_ip", ""),
+        "client_port": ports["client_port"],
+        "node_ip": node_arguments.get("node_ip", ""),
+        "node_port": ports["node_port"],
+        "services": ["VALIDATOR"],
+    }
+    txn = {
+        "data": {"data": data, "dest": public.get("verkey", "")},
+        "metadata": {"from": public.get("did", "")},
+        "type": "0",
+    }
+    # the hash of the name as echo prints it, with the line end
+    identity = hashlib.sha256(f"{name}\n".encode()).hexdigest()
+    return format_json(
+        {"reqSignature": {}, "txn": txn, "txnMetadata": {"seqNo": number, "txnId": identity}, "ver": "1"}
+    )
+
+
+def parse_transactions(text: str) -> list[dict[str, Any]]:
+    """The transactions of a genesis file, without invalid lines."""
+    transactions = []
+    for line in text.splitlines():
+        try:
+            document = json.loads(line)
+        except ValueError:
+            continue
+        if isinstance(document, dict):
+            transactions.append(document)
+    return transactions
+
+
+# ---------------------------------------------------------------- stewards
+
+
+async def format_certs(context: PodContext) -> None:
+    """The init container: write key files from Secrets. A missing Secret is only an error in its log, and it still
+    succeeds."""
+    for suffix in _NODE_SECRETS:
+        await context.read("Secret", f"{context.env.get('NODE_ID', context.release)}-{suffix}")
+
+
+async def _read_key_file(context: PodContext, secret_name: str) -> bytes:
+    """The file that format-certs has written from a Secret into the steward's volume. Empty if the Secret is missing."""
+    secret = await context.site.client.get(ObjectRef("v1", "Secret", secret_name, context.namespace))
+    return b"" if secret is None else read_value(secret, "value") or b""
+
+
+async def add_org(context: PodContext) -> None:
+    """add-org: a steward outside the genesis adds its node to the pool. The container succeeds with any answer."""
+    name = context.env["INDY_NODE_NAME"]
+    did = _read_member((await _read_key_file(context, f"{name}-identity-public") or b"{}").decode(), "did")
+    text = context.text(context.env["POOL_GENESIS_PATH"])
+    stewards, count = pool_of(context.world, text)
+    if not count or len(stewards) < count - (count - 1) // 3:
+        context.log('Pool "mysandboxpool" has not been connected.')
+        return
+    verkey, role = context.world.ledger(Pools).identities.get(ledger_id(text), {}).get(did, ("", ""))
+    if role != "STEWARD":
+        context.log(f"Transaction has been rejected: could not authenticate, verkey for {did} cannot be found")
+        return
+    pools = context.world.ledger(Pools)
+    joined_nodes = pools.joined_nodes.get(ledger_id(text), {})
+    node, client = (
+        (context.env[f"INDY_{side}_IP"], int(context.env[f"INDY_{side}_PORT"])) for side in ("NODE", "CLIENT")
+    )
+    new_node = PoolNode(verkey, node, client)
+    conflict = find_conflict(name, new_node, {**_list_founding_nodes(text), **joined_nodes})
+    if conflict:
+        context.log(f"Transaction has been rejected: existing data has conflicts with request data. Error: {conflict}")
+        return
+    pools.write_node(ledger_id(text), name, new_node)
+    context.log("NodeConfig request has been sent to Ledger.")
+
+
+def find_conflict(alias: str, new_node: PoolNode, listed_nodes: Mapping[str, PoolNode]) -> str:
+    """The reason why the pool refuses a NODE transaction; empty if it accepts it.
+
+    It compares the node with all others that it has ever listed, also with those that no longer run.
+    [indy-plenum: server/request_handlers/node_handler.py, _is_node_data_conflicting]
+    """
+    for listed_alias, listed_node in listed_nodes.items():
+        if listed_node.verkey == new_node.verkey:
+            continue  # the steward changes its own node
+        if listed_alias == alias:
+            return "Node's alias must be unique"
+        if listed_node.node_address == new_node.node_address:
+            return "Node's nodestack addresses must be unique"
+        if listed_node.client_address == new_node.client_address:
+            return "Node's clientstack addresses must be unique"
+    return ""
+
+
+def _list_founding_nodes(text: str) -> dict[str, PoolNode]:
+    """The nodes in a genesis file, by alias."""
+    founding_nodes = {}
+    for entry in parse_transactions(text):
+        if alias := _read_alias(entry):
+            data = entry["txn"]["data"]
+            node, client = (
+                (str(data["data"][f"{side}_ip"]), int(data["data"][f"{side}_port"])) for side in ("node", "client")
+            )
+            founding_nodes[alias] = PoolNode(str(data["dest"]), node, client)
+    return founding_nodes
+
+
+async def node(context: PodContext) -> None:
+    """indy-node: start if all key files contain keys and the genesis contains transactions.
+
+    The error messages are those of ZeroMQ's key files and of Python, because Bevel has none here.
+    """
+    name = context.env.get("INDY_NODE_NAME", context.release)
+    network = context.env.get("INDY_NETWORK_NAME", "")
+    for suffix in _NODE_SECRETS:
+        try:
+            values = json.loads(await _read_key_file(context, f"{name}-{suffix}"))
+        except ValueError:
+            values = {}
+        if not values:
+            path = f"/var/lib/indy/keys/{network}/keys/{name}"
+            raise context.fail(f"ValueError: No public key found in {path} ({name}-{suffix})")
+    for key in _MAPS.values():
+        path = f"/var/lib/indy/genesis/{network}/{key}"
+        if not parse_transactions(context.text(path)):
+            raise context.fail(f"ValueError: {path} holds no transaction")
+    context.log(f"{name} started")
+
+
+# ---------------------------------------------------------------- the pool
+
+
+def steward_at(world: World, alias: str, verkey: str, address: str, port: int) -> Component | None:
+    """The running steward at an address in the genesis, if its name and key are those in the genesis."""
+    component = world.tcp_route(address, port) if world.tcp_route is not None else None
+    if component is None or not is_ready(component.pod):
+        return None
+    files = world.mounted.get(component.pod["metadata"]["uid"], {})
+    pool = next((data for path, data in files.items() if path.endswith(_MAPS["ptg"])), b"")
+    entry = next((e for e in parse_transactions(pool.decode()) if _read_alias(e) == alias), None)
+    labels = get_labels(component.pod)
+    same = entry is not None and entry["txn"]["data"].get("dest") == verkey
+    return component if same and labels.get("app") == alias else None
+
+
+def _read_alias(entry: dict[str, Any]) -> str:
+    try:
+        return str(entry["txn"]["data"]["data"]["alias"])
+    except (KeyError, TypeError):
+        return ""
+
+
+def pool_of(world: World, text: str, side: str = "client") -> tuple[list[Component], int]:
+    """The stewards of a pool genesis that are reachable at their client or node ports, and the number of all its
+    stewards. At least n - (n - 1) // 3 of n must be reachable for a working pool."""
+    entries = [entry for entry in parse_transactions(text) if _read_alias(entry)]
+    reachable_stewards = []
+    for entry in entries:
+        data = entry["txn"]["data"]
+        address, port = str(data["data"].get(f"{side}_ip")), int(data["data"].get(f"{side}_port") or 0)
+        component = steward_at(world, _read_alias(entry), str(data.get("dest")), address, port)
+        if component is not None:
+            reachable_stewards.append(component)
+    return reachable_stewards, len(entries)
+
+
+async def register(context: PodContext) -> None:
+    """indy-ledger.sh: the trustee registers an identity on the ledger, through the pool."""
+    path = context.env.get("POOL_GENESIS_PATH", "")
+    inputs = {
+        "Admin DID": _read_member(context.text("/data/admin/public/value"), "did"),
+        "Admin seed": _read_member(context.text("/data/admin/private/value"), "seed"),
+        "Identity DID": context.text("/data/identity/did").strip().strip('"'),
+        "Identity Role": context.env.get("IDENTITY_ROLE", ""),
+        "Identity Verkey": context.text("/data/identity/verkey").strip().strip('"'),
+    }
+    context.log("Running ledger Transaction Script...")
+    for input_name, value in inputs.items():
+        if not value:
+            raise context.fail(f"Script Failed: {input_name} Missing")
+        context.log(f"{input_name} Received")
+    context.log("Indy Wallet has been successfully opened.")
+    try:
+        admin_key = verkey_of(inputs["Admin seed"])
+    except ValueError:
+        raise context.fail("Cannot Import DID...") from None
+    context.log("DID imported successfully.")
+    context.log("DID set active.")
+    text = context.text(path)
+    stewards, count = pool_of(context.world, text)
+    if not count or len(stewards) < count - (count - 1) // 3:
+        raise context.fail("Pool Connection failed...")
+    context.log("Pool successfully Connected")
+    if not _may_write(context.world, stewards, inputs["Admin DID"], admin_key):
+        raise context.fail("Transaction Failed")
+    pools = context.world.ledger(Pools)
+    ledger = pools.identities.get(ledger_id(text), {})
+    key_and_role = (inputs["Identity Verkey"], inputs["Identity Role"])
+    if inputs["Identity DID"] in ledger:
+        # The ledger's error is "can not touch role field since only the owner can modify it". Bevel's script does not
+        # print it.
+        if "get-nym" not in context.args or ledger[inputs["Identity DID"]] != key_and_role:
+            raise context.fail("Transaction Failed")
+        context.log("Transaction Failed\nThe ledger has this identity already.")
+        return
+    context.log("Transaction Successful, NYM has been received")
+    pools.write_identity(ledger_id(text), inputs["Identity DID"], *key_and_role)
+    context.log(f"Role [{inputs['Identity Role']}] successfuly created.")
+
+
+async def write_identity(context: PodContext) -> None:
+    """The pod of `transaction` that writes an identity without a role, as the trustee."""
+    did, verkey = context.args.splitlines()[-2:]
+    admin, seed = (
+        _read_member(context.text(f"{ADMIN}/{side}/value"), member)
+        for side, member in (("public", "did"), ("private", "seed"))
+    )
+    text = context.text(f"{POOL}/{_MAPS['ptg']}")
+    stewards = _connect_to_pool(context, text)
+    if not stewards:
+        return
+    if not _may_write(context.world, stewards, admin, verkey_of(seed)):
+        context.log(f"Transaction has been rejected: could not authenticate, verkey for {admin} cannot be found")
+        return
+    context.world.ledger(Pools).write_identity(ledger_id(text), did, verkey, "")
+    context.log("Nym request has been sent to Ledger.")
+
+
+async def read_identity(context: PodContext) -> None:
+    """The pod of `transaction` that reads the identity in another cluster."""
+    did = context.args.splitlines()[-2]
+    text = context.text(f"{POOL}/{_MAPS['ptg']}")
+    if not _connect_to_pool(context, text):
+        return
+    verkey, role = context.world.ledger(Pools).identities.get(ledger_id(text), {}).get(did, ("", ""))
+    context.log(
+        f"Following NYM has been received.\n| {did} | {verkey} | {role or '-'} |" if verkey else "NYM not found"
+    )
+
+
+def _connect_to_pool(context: PodContext, text: str) -> list[Component]:
+    """The stewards that a client reaches. Empty if they are too few for a pool."""
+    stewards, count = pool_of(context.world, text)
+    if not count or len(stewards) < count - (count - 1) // 3:
+        context.log('Pool "proof" has not been connected.')
+        return []
+    context.log('Pool "proof" has been connected')
+    return stewards
+
+
+def ledger_id(pool: str) -> str:
+    """A ledger's name in the sandbox: the hash of its genesis, independent of spaces."""
+    return hashlib.sha256("\n".join(format_json(entry) for entry in parse_transactions(pool)).encode()).hexdigest()
+
+
+def _may_write(world: World, stewards: list[Component], did: str, verkey: str) -> bool:
+    """Whether the stewards' genesis has the administrator as a trustee with this key."""
+    files = world.mounted.get(stewards[0].pod["metadata"]["uid"], {})
+    domain = next((data for path, data in files.items() if path.endswith(_MAPS["dtg"])), b"")
+    for entry in parse_transactions(domain.decode()):
+        data = entry.get("txn", {}).get("data", {})
+        if (data.get("dest"), data.get("verkey"), data.get("role")) == (did, verkey, "0"):
+            return True
+    return False
+
+
+def _read_member(text: str, member: str) -> str:
+    """A member's value as text. Empty if it is missing."""
+    try:
+        return str(json.loads(text)[member])
+    except (ValueError, KeyError, TypeError):
+        return ""
+
+
+#: by the names in the charts' tables of pods
+CONTAINERS = {
+    "indy-genesis-cleanup": jobs.delete_named_objects,
+    "indy-keys": keys,
+    "indy-keys-cleanup": keys_cleanup,
+    "indy-genesis": genesis,
+    "indy-format-certs": format_certs,
+    "indy-add-org": add_org,
+    "indy-node": node,
+    "indy-register": register,
+    f"role {WRITE}": write_identity,
+    f"role {READ}": read_identity,
+}

@@ -1,0 +1,169 @@
+"""The answers of simulated Indy nodes to clients, through ZeroMQ with the node's own key."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import contextlib
+import hashlib
+import json
+import re
+import time
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from bevel_tui.platforms.common.base58 import encode
+from bevel_tui.platforms.indy.expected_objects import GENESIS
+from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions, pool_of
+from bevel_tui.sandbox.workloads.shared_state import PlatformServices
+
+if TYPE_CHECKING:
+    from bevel_tui.sandbox.workloads.shared_state import Component, World
+
+#: the numbers of the ledgers [plenum: common/constants.py]
+_POOL, _DOMAIN, _CONFIG = 0, 1, 2
+_SECRET_KEY = re.compile(r'secret-key = "([^"]+)"')
+
+
+async def _serve_node(
+    world: World, component: Component, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+) -> None:
+    """Serve a connection with its own ZeroMQ socket."""
+    import zmq
+    import zmq.asyncio
+
+    with zmq.asyncio.Context() as context, context.socket(zmq.ROUTER) as node:
+        node.linger = 0
+        node.curve_server = True
+        node.curve_secretkey = _read_secret_key(component).encode()
+        port = node.bind_to_random_port("tcp://127.0.0.1")
+        answering = asyncio.create_task(_answer_requests(world, component, node))
+        try:
+            await _join_streams((reader, writer), await asyncio.open_connection("127.0.0.1", port))
+        finally:
+            answering.cancel()
+            await asyncio.gather(answering, return_exceptions=True)
+
+
+def _read_secret_key(component: Component) -> str:
+    """The secret key from the file that the node's init container writes. Raises ValueError if there is none."""
+    name, namespace = component.pod["metadata"]["labels"]["app"], component.pod["metadata"]["namespace"]
+    secret = component.site.view.get("Secret", namespace, f"{name}-client-private-private-keys") or {}
+    text = base64.b64decode((secret.get("data") or {}).get("value", "")).decode()
+    match = _SECRET_KEY.search(text.replace('\\"', '"'))
+    if match is None:
+        raise ValueError(f"{name} has no key")
+    return match[1]
+
+
+async def _join_streams(*ends: tuple[asyncio.StreamReader, asyncio.StreamWriter]) -> None:
+    """Forward bytes in both directions until one side closes."""
+
+    async def pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with contextlib.suppress(OSError):
+            while data := await reader.read(65536):
+                writer.write(data)
+                await writer.drain()
+
+    (left_reader, left_writer), (right_reader, right_writer) = ends
+    pumps = [asyncio.create_task(pump(left_reader, right_writer)), asyncio.create_task(pump(right_reader, left_writer))]
+    try:
+        await asyncio.wait(pumps, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in pumps:
+            task.cancel()
+        await asyncio.gather(*pumps, return_exceptions=True)
+        right_writer.transport.abort()
+
+
+async def _answer_requests(world: World, component: Component, node: Any) -> None:
+    while True:
+        sender, text = await node.recv_multipart()
+        request = json.loads(text)
+        request_ids = {"identifier": request["identifier"], "reqId": request["reqId"]}
+        operation = request["operation"]
+        if operation.get("type") == "3" and operation.get("ledgerId") in (_POOL, _DOMAIN, _CONFIG):
+            answer = read_transaction(world, component, operation["ledgerId"], int(operation["data"]))
+            await _send_message(node, sender, {"op": "REQACK", **request_ids})
+            await _send_message(node, sender, {"op": "REPLY", "result": {**request_ids, "type": "3", **answer}})
+        else:
+            await _send_message(
+                node, sender, {"op": "REQNACK", **request_ids, "reason": "the sandbox answers GET_TXN only"}
+            )
+
+
+async def _send_message(node: Any, receiver: bytes, message: dict[str, Any]) -> None:
+    await node.send_multipart([receiver, json.dumps(message).encode()])
+
+
+def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, number: int = 1) -> dict[str, Any]:
+    """A node's answer to GET_TXN. Its `data` is None if the ledger does not have the transaction.
+
+    It contains new identities and signatures only while the node reaches the pool and the pool has a quorum.
+    """
+    files = world.mounted.get(component.pod["metadata"]["uid"], {})
+    genesis = {
+        name: next((t.decode() for p, t in files.items() if p.endswith(key)), "") for name, key in GENESIS.items()
+    }
+    name, pool = component.pod["metadata"]["labels"]["app"], ledger_id(genesis["ptg"])
+    pools = world.ledger(Pools)
+    identities = list(pools.identities.get(pool, {}).items())
+    ledger_states = pools.known.setdefault(pool, {})
+    nodes, count = pool_of(world, genesis["ptg"], "node")
+    participants = {node.pod["metadata"]["labels"]["app"] for node in nodes} | set(pools.joined_nodes.get(pool, {}))
+    if name in participants and len(nodes) >= count - (count - 1) // 3:
+        ledger_states[name] = (len(identities), int(time.time()))
+    size, signed = ledger_states.get(name, (0, 0))
+    domain = parse_transactions(genesis["dtg"])
+    transactions = {
+        _DOMAIN: [*domain, *_list_identities(pools, pool, domain, size)],
+        _POOL: [*parse_transactions(genesis["ptg"]), *_list_joined_nodes(pools, pool)],
+        _CONFIG: [],
+    }[ledger]
+    if number > len(transactions):
+        return {"data": None, "seqNo": None}
+    content = [domain, identities[:size]] if ledger == _DOMAIN else transactions
+    root = encode(hashlib.sha256(json.dumps(content).encode()).digest())
+    document = transactions[number - 1]
+    about = {**document.get("txnMetadata", {}), "seqNo": number}
+    sizes = {"ledgerSize": len(transactions), "rootHash": root}
+    answer: dict[str, Any] = {"data": {**document, "txnMetadata": about, **sizes}, "seqNo": number}
+    if signed:
+        signature = {
+            "participants": sorted(participants),
+            "value": {"ledger_id": ledger, "timestamp": signed, "txn_root_hash": root},
+        }
+        answer["state_proof"] = {"multi_signature": signature}
+    return answer
+
+
+def _list_identities(pools: Pools, pool: str, domain: Sequence[dict[str, Any]], size: int) -> list[dict[str, Any]]:
+    """The NYM transactions after the genesis, which the first trustee has signed."""
+    founders = (entry["txn"]["data"] for entry in domain)
+    trustee = next((str(data.get("dest")) for data in founders if data.get("role") == "0"), "")
+    return [
+        _make_transaction("1", trustee, pools.times[pool][did], {"dest": did, "verkey": verkey, "role": role or None})
+        for did, (verkey, role) in list(pools.identities.get(pool, {}).items())[:size]
+    ]
+
+
+def _list_joined_nodes(pools: Pools, pool: str) -> list[dict[str, Any]]:
+    transactions = []
+    for alias, node in pools.joined_nodes.get(pool, {}).items():
+        addresses = {
+            f"{side}_{part}": value
+            for side, address in (("node", node.node_address), ("client", node.client_address))
+            for part, value in zip(("ip", "port"), address, strict=True)
+        }
+        data = {"data": {"alias": alias, **addresses, "services": ["VALIDATOR"]}, "dest": node.verkey}
+        transactions.append(_make_transaction("0", "", pools.times[pool][alias], data))
+    return transactions
+
+
+def _make_transaction(kind: str, author: str, written: int, data: dict[str, Any]) -> dict[str, Any]:
+    identity = hashlib.sha256(json.dumps([kind, written, data]).encode()).hexdigest()
+    txn = {"data": data, "metadata": {"from": author}, "type": kind}
+    return {"reqSignature": {}, "txn": txn, "txnMetadata": {"txnId": identity, "txnTime": written}, "ver": "1"}
+
+
+SERVICES = PlatformServices(raw={"zmq": _serve_node})

@@ -1,0 +1,254 @@
+"""Simulated containers of the GoQuorum charts: the genesis Job, the nodes' hooks, and their start (quorum-genesis,
+quorum-node).
+
+The defects of the hooks are simulated, too. A plan that does not avoid them fails as on a real cluster.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+
+from bevel_tui.platforms.ethereum.expected.expected_objects import ENTER_PEERS, QUORUM_KEYS
+from bevel_tui.platforms.ethereum.ledger import ledger_script
+from bevel_tui.platforms.quorum.expected_objects import KEPT
+from bevel_tui.sandbox.ledgers.common import jobs
+from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
+from bevel_tui.sandbox.ledgers.ethereum.managers import Refused, own_manager
+from bevel_tui.sandbox.ledgers.ethereum.programs import (
+    NodeKey,
+    enter_peers,
+    extra_data,
+    new_key,
+    parse_integer,
+    read_enode_address,
+    read_option,
+    read_password,
+)
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+
+
+async def genesis(context: PodContext) -> None:
+    """generate-genesis: create the genesis and the validators' keys. A secondary genesis creates nothing."""
+    await vault_token(context)
+    if "quorum-genesis-tool" not in context.args:
+        context.log("Secondary Genesis,  configmaps are created from local files.")
+        context.log("Completed.")
+        return
+    first = f"quorum-node-validator-0-{context.namespace}-keys"
+    if (
+        KEPT in context.args
+        and await context.read("ConfigMap", "quorum-genesis")
+        and await context.read("Secret", first)
+    ):
+        context.log(KEPT)
+        return
+    consensus = read_option(context, "consensus", "qbft")
+    if consensus not in {"qbft", "ibft", "raft", "clique"}:
+        raise context.fail(f"Invalid values: Argument: consensus, Given: {consensus!r}, Choices: qbft, ibft, clique")
+    keys = [new_key() for _ in range(parse_integer(read_option(context, "validators", "4"), 4))]
+    document = json.dumps(_make_genesis(context, consensus, keys), indent=2)
+    if await context.read("ConfigMap", "quorum-genesis") is None:
+        await context.write("ConfigMap", "quorum-genesis", {"genesis.json": document})
+    else:
+        await context.replace("quorum-genesis", {"genesis.json": document})
+    match = re.search(r'secret_name="(quorum-node-validator-)\$\{i\}(-[^"]+)"', context.args)
+    for number, key in enumerate(keys):
+        name_prefix, name_suffix = match.groups() if match else ("quorum-node-validator-", f"-{context.namespace}-keys")
+        name = f"{name_prefix}{number}{name_suffix}"
+        if await context.read("Secret", name) is None:
+            await context.write(
+                "Secret", name, pass_through_script(_make_node_files(key, read_password(context, "accountPassword")))
+            )
+    context.log("Completed.")
+
+
+def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, object]:
+    """A genesis in the format of quorum-genesis-tool for GoQuorum."""
+    epoch = parse_integer(read_option(context, "epochLength", "30000"), 30000)
+    period = parse_integer(read_option(context, "blockperiod", "10"), 10)
+    empty = parse_integer(read_option(context, "emptyBlockPeriod", "60"), 60)
+    engines: dict[str, dict[str, int]] = {
+        "qbft": {
+            "policy": 0,
+            "epoch": epoch,
+            "ceil2Nby3Block": 0,
+            "testQBFTBlock": 0,
+            "blockperiodseconds": period,
+            "emptyblockperiodseconds": empty,
+        },
+        "ibft": {"policy": 0, "epoch": epoch, "ceil2Nby3Block": 0, "blockperiodseconds": period},
+        "clique": {"policy": 0, "period": period, "epoch": epoch},
+    }
+    size = read_option(context, "maxCodeSize", "64")
+    if not size.isdigit():  # the chart's default, which Helm prints as 2.147483647e+09
+        raise context.fail(f"Invalid values: Argument: maxCodeSize, Given: {size}")
+    return {
+        "nonce": "0x0",
+        "timestamp": "0x58ee40ba",
+        "extraData": extra_data(consensus, [key.address for key in keys]),
+        "gasLimit": read_option(context, "gasLimit", "0x1fffffffffffff"),
+        "gasUsed": "0x0",
+        "number": "0x0",
+        "difficulty": read_option(context, "difficulty", "0x1"),
+        "coinbase": read_option(context, "coinbase", f"0x{'0' * 40}"),
+        "mixHash": "0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365",
+        "parentHash": f"0x{'0' * 64}",
+        "config": {
+            "chainId": parse_integer(read_option(context, "chainID", "1337"), 1337),
+            "istanbulBlock": 0,
+            "isQuorum": True,
+            "maxCodeSizeConfig": [{"block": 0, "size": int(size)}],
+            **({consensus: engines[consensus]} if consensus in engines else {}),
+        },
+        "alloc": {f"0x{new_key().address}": {"balance": "1000000000000000000000000000"} for _ in keys},
+    }
+
+
+def _make_node_files(key: NodeKey, password: str) -> dict[str, str]:
+    """The files that quorum-genesis-tool writes for a node."""
+    account = new_key()
+    keystore = {"address": account.address, "crypto": {}, "id": account.public[:32], "version": 3}
+    return {
+        "address": key.address,
+        "nodekey": key.private,
+        "nodekey.pub": key.public,
+        "accountPrivateKey": f"0x{account.private}",
+        "accountPassword": password,
+        "accountKeystore": json.dumps(keystore, separators=(",", ":")),
+        "accountAddress": f"0x{account.address}",
+    }
+
+
+def pass_through_script(values: dict[str, str]) -> dict[str, str]:
+    """The values as the script receives them: printed in one line and split at blanks, with the keystore repeated
+    before the last value."""
+    sent = [values.get(field, "") for field in QUORUM_KEYS]
+    parts = " ".join([*sent[:6], "base64-of-the-keystore" if sent[5] else "", sent[6]]).split()
+    received = [*parts[:7], " ".join(parts[7:])]
+    received += [""] * (8 - len(received))
+    return dict(zip(QUORUM_KEYS, [*received[:6], received[7]], strict=True))
+
+
+# ---------------------------------------------------------------- nodes
+
+
+async def node_keys(context: PodContext) -> None:
+    """The pre-install hook: create keys unless they exist, and add this node to quorum-peers.
+
+    The hook loses the keys that it creates, because it reads them from a directory whose variable is never set.
+    """
+    await vault_token(context)
+    match = re.search(r'secret_name="([^"]+)"', context.args)
+    if match is None:
+        raise context.fail("no Secret's name in the script")
+    name = match.group(1)
+    secret_data = await context.read("Secret", name)
+    if secret_data is None:
+        context.log(f"Secret {name} does not exist. Creating secret.")
+        values = _make_node_files(new_key(), read_password(context, "accountPassword"))
+        if "$current_validator_dir" in context.args:
+            for field in QUORUM_KEYS:
+                context.log(f"cat: /{field}: No such file or directory")
+            values = {}
+        received = pass_through_script(values)
+        await context.write("Secret", name, received)
+        public = received["nodekey.pub"]
+    else:
+        context.log(f"Secret {name} exists. Extract modekey.pub key")
+        public = secret_data.get("nodekey.pub", b"").decode()
+    entry = f"enode://{public}@{read_enode_address(context)}?discport=0"
+    if ENTER_PEERS in context.args:
+        await enter_peers(context, "quorum-peers", entry)
+    else:
+        await _add_peer(context, entry)
+    context.log("COMPLETED PRE-HOOK")
+
+
+async def _add_peer(context: PodContext, entry: str) -> None:
+    """Add an entry unless it exists. Other entries are kept, and the ConfigMap is changed without a lock."""
+    configmap_data = await context.read("ConfigMap", "quorum-peers")
+    if configmap_data is None:
+        context.log(f"ConfigMap quorum-peers does not exist in namespace {context.namespace}. Creating one.")
+        await context.write("ConfigMap", "quorum-peers", {"static-nodes.json": json.dumps([entry], indent=2)})
+        return
+    context.log("Content of the ConfigMap has been saved to static-nodes.json")
+    nodes = _parse_peers(context, configmap_data)
+    if entry not in nodes:
+        await context.replace("quorum-peers", {"static-nodes.json": json.dumps([*nodes, entry], indent=2)})
+
+
+def _parse_peers(context: PodContext, configmap_data: dict[str, bytes]) -> list[str]:
+    try:
+        return [str(node) for node in json.loads(configmap_data.get("static-nodes.json", b"") or b"[]")]
+    except ValueError:
+        raise context.fail("parse error: Invalid numeric literal", 4) from None
+
+
+async def node_cleanup(context: PodContext) -> None:
+    """The pre-delete hook. It searches for the keys with their name before 1.3.0 and does not find them, so it
+    deletes neither the keys nor this node's entry."""
+    context.log(f"quorum-node-{context.release} Pre Delete hook ...")
+    match = re.search(r'kubectl get secret "([^"]+)"', context.args)
+    name = match.group(1) if match else f"quorum-node-{context.release}-keys"
+    keys = await context.read("Secret", name)
+    configmap_data = await context.read("ConfigMap", "quorum-peers")
+    public = (keys or {}).get("nodekey.pub", b"").decode()
+    if keys is not None and not public:
+        raise context.fail("Error: Retrieved nodekey.pub is empty.")
+    if configmap_data is not None:
+        own_entry = f"enode://{public}@{read_enode_address(context)}?discport=0" if keys is not None else ""
+        nodes = [node for node in _parse_peers(context, configmap_data) if node != own_entry]
+        await context.replace("quorum-peers", {"static-nodes.json": json.dumps(nodes, indent=2)})
+        context.log("ConfigMap updated successfully.")
+    if keys is not None:
+        await context.remove("Secret", name)
+
+
+def refusal(command: str, genesis: str) -> str | None:
+    """GoQuorum's error message for an invalid command or genesis. None if geth starts. [GoQuorum, params/config.go]"""
+    network = re.search(r"--networkid (\S+)", command)
+    if network and not network[1].isdigit():
+        return f'Incorrect Usage. invalid value "{network[1]}" for flag -networkid: parse error'
+    try:
+        config = json.loads(genesis).get("config") or {}
+    except ValueError as error:
+        return f"Fatal: invalid genesis file: {error}"
+    sizes = [entry.get("size", 0) for entry in config.get("maxCodeSizeConfig") or ()]
+    if any(not 24 <= size <= 128 for size in sizes):
+        return "Fatal: Failed to write genesis block: Genesis max code size must be between 24 and 128"
+    return None
+
+
+async def start(context: PodContext) -> None:
+    """geth: read the genesis, connect to the transaction manager, and unlock the keystore's account if it is told to. It fails if there
+    is no account, or if the manager does not answer and the script does not wait for it."""
+    genesis = next((path for path in context.files if path.endswith("/genesis.json")), "")
+    problem = refusal(context.args, context.text(genesis)) if genesis else None
+    if problem is not None:
+        raise context.fail(problem)
+    while "--ptm.url" in context.args:
+        try:
+            own_manager(context.world, context.site, context.pod)
+            break
+        except Refused as silent:
+            if "/upcheck" not in context.args:
+                message = f"Fatal: Error initialising Private Transaction Manager: {silent}"
+                raise context.fail(message) from None
+            await context.world.clock.sleep(2.0)
+    keystore = context.text("/nodeSecrets/accountKeystore")
+    if "--unlock " in context.args and not re.search(r'"address": *"[0-9a-fA-F]{40}"', keystore):
+        raise context.fail('Fatal: Could not list accounts: invalid account address or index "--allow-insecure-unlock"')
+
+
+#: by the names in the charts' tables of pods
+CONTAINERS = {
+    **programs.CONTAINERS,
+    f"role {ledger_script.ROLE}": ledger_pod.tell_ledger,
+    "quorum-genesis-cleanup": jobs.delete_named_objects,
+    "quorum-genesis": genesis,
+    "quorum-node-keys": node_keys,
+    "quorum-node-cleanup": node_cleanup,
+    "quorum-node": start,
+}

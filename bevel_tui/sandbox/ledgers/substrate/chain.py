@@ -1,0 +1,176 @@
+"""The common state of simulated Substrate nodes: connections and finalized blocks.
+
+Blocks are finalized while more than two thirds of a chain's authorities run and are connected (GRANDPA). A node gets
+them only from its peers, and stores them in its volume.
+"""
+
+from __future__ import annotations
+
+import base64
+import binascii
+import contextlib
+import hashlib
+import json
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from bevel_tui.records.objects import Object, get_labels
+from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes
+from bevel_tui.sandbox.workloads.connections import reached
+from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.shared_state import Site, World
+
+KEYS_KEY = "substrate-node-keys"
+GENESIS = "substrate-genesis"
+#: nominal seconds between two blocks
+PERIOD = 6.0
+_P2P_PORT = 30333
+
+
+class SubstrateNode(NamedTuple):
+    """A node whose pod is ready. `chain` is its genesis file, and `authority` the address of its Aura key."""
+
+    site: Site
+    pod: Object
+    chain: str
+    authority: str
+
+    @property
+    def uid(self) -> str:
+        """The pod's UID."""
+        return str(self.pod["metadata"]["uid"])
+
+    @property
+    def address(self) -> tuple[str, int]:
+        """The address for other nodes: its gateway, or else its own Service."""
+        text = "\n".join(str(arg) for c in self.pod["spec"]["containers"] for arg in c.get("args") or ())
+        host = re.search(r'EXTERNAL_ADDRESS="?([^"\s]+)', text)
+        port = re.search(r'EXTERNAL_P2P_PORT="(\d+)"', text)
+        if host and port:
+            return host[1].replace("${POD_INDEX}", "0"), int(port[1])
+        meta = self.pod["metadata"]
+        return f"{meta['name']}-rc-p2p.{meta['namespace']}", _P2P_PORT
+
+
+@dataclass(slots=True)
+class Chains:
+    """The finalized blocks of all chains, by genesis, and the volumes that hold them."""
+
+    blocks: dict[str, Blocks] = field(default_factory=dict)
+    volumes: NodeVolumes = field(default_factory=NodeVolumes)
+
+    def identify(self, node: SubstrateNode) -> str:
+        """The identity of a node's data."""
+        blocks = self.blocks.setdefault(node.chain, Blocks(PERIOD))
+        return self.volumes.identify(blocks, node.site, dict(node.pod), node.authority or node.uid)
+
+
+class State(NamedTuple):
+    """The state that a node reports. `age` is the nominal age of the newest finalized block, in seconds."""
+
+    peers: int
+    finalized: int
+    age: float
+    genesis: str
+
+
+def state(world: World, site: Site, pod: Object) -> State:
+    """The present state of a pod's node."""
+    nodes = {node.uid: node for node in _list_nodes(world)}
+    own_node = nodes.get(str(pod["metadata"]["uid"]))
+    if own_node is None or not own_node.chain:
+        return State(0, 0, 0.0, "")
+    chain_nodes = [node for node in nodes.values() if node.chain == own_node.chain]
+    links = {
+        node.uid: {
+            other_node.uid
+            for other_node in chain_nodes
+            if other_node is not node and _is_linked(world, node, other_node)
+        }
+        for node in chain_nodes
+    }
+    blocks = _finalize_blocks(world, own_node.chain, chain_nodes, links)
+    branch, finalized = blocks.copy(world.ledger(Chains).identify(own_node))
+    now = world.clock.now()
+    age = (branch.newest(now, PERIOD) - finalized) * PERIOD
+    age += 0.0 if branch.making or branch.changed is None else now - branch.changed
+    genesis = "0x" + hashlib.sha256(own_node.chain.encode()).hexdigest()
+    return State(len(links[own_node.uid]), finalized, age, genesis)
+
+
+class ChainFollower:
+    """Updates the chains when pods change. A chain grows while enough of its nodes run, and halts otherwise."""
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+
+    def watch(self, site: Site) -> None:
+        """Update the chains after every change of a node's pod."""
+        site.view.listen(["Pod"], lambda _change, _kind, pod: self._handle_pod_change(pod))
+
+    def _handle_pod_change(self, pod: Object) -> None:
+        if _is_node(pod):
+            for chain in {node.chain: node for node in _list_nodes(self._world)}.values():
+                state(self._world, chain.site, chain.pod)
+
+
+def _is_node(pod: Object) -> bool:
+    return get_labels(pod).get("app.kubernetes.io/name") == "substrate-node"
+
+
+def _list_nodes(world: World) -> Iterator[SubstrateNode]:
+    for site in world.sites.values():
+        for pod in site.view.all("Pod"):
+            if _is_node(pod) and is_ready(pod):
+                chain = _read_data(site, "ConfigMap", pod, GENESIS).get("genesis", "")
+                yield SubstrateNode(site, pod, chain, _read_authority(site, pod))
+
+
+def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, str]:
+    return (site.view.get(kind, pod["metadata"]["namespace"], name) or {}).get("data") or {}
+
+
+def _read_authority(site: Site, pod: Object) -> str:
+    text = "\n".join(str(arg) for c in pod["spec"]["containers"] for arg in c.get("args") or ())
+    name = re.search(r'secretName="([^"]*)"', text)
+    with contextlib.suppress(ValueError, KeyError, TypeError, binascii.Error):
+        keys = base64.b64decode(_read_data(site, "Secret", pod, name[1] if name else "")[KEYS_KEY])
+        return str(json.loads(keys)["data"]["aura_addr"])
+    return ""
+
+
+def _is_linked(world: World, node: SubstrateNode, other: SubstrateNode) -> bool:
+    """Whether one of two nodes can connect to the other. Nodes learn all addresses from the boot node."""
+
+    def dials(caller: SubstrateNode, called: SubstrateNode) -> bool:
+        component = reached(world, caller.site, caller.pod["metadata"]["namespace"], *called.address)
+        return component is not None and component.pod["metadata"].get("uid") == called.uid
+
+    return dials(node, other) or dials(other, node)
+
+
+def _finalize_blocks(world: World, chain: str, nodes: list[SubstrateNode], links: Mapping[str, set[str]]) -> Blocks:
+    """Update the finalized blocks of a chain, and return them."""
+    chains = world.ledger(Chains)
+    volumes = {node.uid: chains.identify(node) for node in nodes}
+    authorities = _read_authorities(chain)
+    groups: list[tuple[frozenset[str], bool]] = []
+    remaining = {node.uid for node in nodes}
+    while remaining:
+        group = [min(remaining)]
+        for member_uid in group:  # the list grows during the loop
+            group += sorted(links[member_uid].difference(group))
+        remaining.difference_update(group)
+        votes = {voter.authority for voter in nodes if voter.uid in group} & authorities
+        groups.append((frozenset(volumes[uid] for uid in group), 3 * len(votes) > 2 * len(authorities)))
+    blocks = chains.blocks.setdefault(chain, Blocks(PERIOD))
+    blocks.update(groups, world.clock.now())
+    return blocks
+
+
+def _read_authorities(chain: str) -> set[str]:
+    with contextlib.suppress(ValueError, KeyError, binascii.Error):
+        return set(json.loads(base64.b64decode(chain))["properties"]["simulated"]["authorities"])
+    return set()

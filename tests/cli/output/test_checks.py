@@ -1,0 +1,153 @@
+"""The forms of `bevel-tui check`: narrow, wide, JSON, JUnit, the matrix, and what --watch appends."""
+
+from __future__ import annotations
+
+import io
+import json
+from xml.etree import ElementTree
+
+import pytest
+
+from bevel_tui.cli.output import checks
+from bevel_tui.cli.output.check_watch import CheckWatcher
+from bevel_tui.cli.output.checks import cells, print_matrix
+from bevel_tui.cli.output.junit import to_junit
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.checks import CheckResult
+
+
+def result(
+    id: str, cluster: str, target: str, status: str = "ok", summary: str = "well", **more: object
+) -> CheckResult:
+    return CheckResult(id=id, cluster=cluster, target=target, status=status, summary=summary, **more)  # type: ignore[arg-type]
+
+
+BROKEN = result(
+    "tls-handshake",
+    "west",
+    "peer0.west.test:443",
+    "failed",
+    "the gateway's default certificate came",
+    category="tls",
+    code="tls-default-certificate",
+    evidence=("TLSv1.3, ALPN none", "certificate subject: CN=\x1bfake"),
+    remedy="See which routes the gateway has.",
+    command="kubectl --context west get ingress -A",
+    duration=0.02,
+    phases={"tls": 0.012, "connect": 0.001, "resolve": 0.003},
+)
+RESULTS = (
+    result("protocol", "west", "https://peer0.west.test", "skipped", "not asked: it is broken"),
+    BROKEN,
+    result("tcp-connect", "west", "192.0.2.2:443", category="connection", duration=0.001, evidence=("dialed it",)),
+    result("tcp-connect", "east", "192.0.2.1:443", category="connection"),
+    result("cluster-path", "west", "east -> west", "failed", "refused", category="clusters", vantage="east"),
+    result("cluster-path", "east", "east -> east", category="clusters", vantage="east"),
+    result("cluster-path", "east", "west -> east", "skipped", "no pod", category="clusters", vantage="west"),
+)
+
+
+def shown(wide: bool = False) -> str:
+    stream = io.StringIO()
+    checks.text(TextStream(stream), RESULTS, wide=wide)
+    return stream.getvalue()
+
+
+def test_the_answer_comes_first_and_the_command_follows():
+    lines = shown().splitlines()
+    assert lines[0].startswith("✗ 1 of 1 host name cannot be reached from this machine")
+    assert "  inspect: kubectl --context west get ingress -A" in lines
+    assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped; -o wide lists each"
+
+
+def test_wide_output_adds_categories_phases_and_evidence():
+    text = shown(wide=True)
+    assert "connection tcp-connect" in text
+    assert "| resolve 3, connect 1, tls 12 ms" in text
+    assert "| dialed it" in text
+    assert "certificate subject: CN=\\x1bfake" in text, "what servers say never reaches the terminal raw"
+    assert "dialed it" not in shown()
+
+
+def test_the_matrix_is_on_the_screen_and_in_json():
+    assert cells(RESULTS) == {
+        "here": {"west": "failed", "east": "ok"},
+        "east": {"west": "failed", "east": "ok"},
+        "west": {"east": "skipped"},
+    }
+    text = shown(wide=True)
+    assert "from / to" in text
+    document = json.loads(checks.to_json(RESULTS, network="supply", exit_code=5))
+    assert document["matrix"]["east"] == {"west": "failed", "east": "ok"}
+    assert document["exit_code"] == 5
+    assert {r["category"] for r in document["results"]} >= {"tls", "clusters"}
+    assert cells([BROKEN]) == {}, "without a look from inside there is no matrix"
+
+
+def test_a_wide_matrix_numbers_its_columns():
+    names = [f"cluster-with-a-long-name-{i}" for i in range(8)]
+    stream = io.StringIO()
+    print_matrix(
+        TextStream(stream),
+        [result("cluster-path", to, f"{a} -> {to}", category="clusters", vantage=a) for a in names for to in names],
+    )
+    text = stream.getvalue()
+    assert "[8] cluster-with-a-long-name-7" in text
+    assert max(len(line) for line in text.splitlines()[2:]) < 130
+
+
+def test_junit_is_what_build_servers_read():
+    root = ElementTree.fromstring(to_junit(RESULTS, network="supply"))
+    assert {s.get("name"): (s.get("tests"), s.get("failures"), s.get("skipped")) for s in root} == {
+        "east": ("3", "0", "1"),
+        "west": ("4", "2", "1"),
+    }
+    failure = root.find(".//failure[@type='tls-default-certificate']")
+    assert failure is not None and failure.text is not None
+    assert "\\x1bfake" in failure.text
+    assert "remedy: See which routes the gateway has." in failure.text
+
+
+def test_watching_tells_only_what_changes():
+    stream = io.StringIO()
+    watching = CheckWatcher(paper=TextStream(stream), now=lambda: 0.0)
+    watching.round(RESULTS)
+    stream.truncate(0)
+    stream.seek(0)
+    again = [
+        r.model_copy(update={"duration": 9.0, "summary": "other numbers"}) if r.status == "ok" else r for r in RESULTS
+    ]
+    watching.round(again)
+    assert stream.getvalue() == "", "other numbers of what is well are no news"
+    healed = [r.model_copy(update={"status": "ok", "summary": "verified"}) if r.code else r for r in RESULTS]
+    watching.round(healed)
+    text = stream.getvalue()
+    assert "failed -> ok  west  tls-handshake  peer0.west.test:443: verified" in text
+    assert "Checks: 4 ok, 1 failed, 2 skipped" in text
+    watching.trouble("no cluster answers")
+    watching.trouble("no cluster answers")
+    assert stream.getvalue().count("no cluster answers") == 1
+    watching.round(healed[1:])
+    assert "removed  west  protocol" in stream.getvalue()
+
+
+def test_nothing_is_written_without_a_look_from_inside():
+    stream = io.StringIO()
+    print_matrix(TextStream(stream), [BROKEN])
+    assert stream.getvalue() == ""
+
+
+@pytest.mark.parametrize("cluster_count", [1, 2, 8])
+def test_many_failures_fit_one_screen(cluster_count):
+    results = []
+    for cluster in (f"c{number}" for number in range(cluster_count)):
+        problem = {"category": "dns", "code": "dns-no-record", "remedy": f"Create the record *.{cluster}.test. " * 4}
+        for host in (f"p{number}.{cluster}.test" for number in range(12)):
+            results.append(result("dns-resolves", cluster, host, "failed", f"{host} does not resolve", **problem))
+            results.append(result("protocol", cluster, f"{host}:443", "skipped", "not checked"))
+    stream, wide = io.StringIO(), io.StringIO()
+    checks.text(TextStream(stream, width=80), results)
+    checks.text(TextStream(wide), results, wide=True)
+    assert len(stream.getvalue().splitlines()) < 24
+    assert stream.getvalue().count("p0.c0.test does not resolve") == 1
+    assert wide.getvalue().count("remedy") == 12 * cluster_count

@@ -1,0 +1,59 @@
+"""The end of a successful deployment fits a terminal of 80x24, and keeps what the user needs next."""
+
+from __future__ import annotations
+
+import io
+
+import pytest
+
+from bevel_tui.cli.output import short_summary
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.events import EndpointSummary, Notice
+from bevel_tui.views.next_steps import NextStep
+from bevel_tui.views.state import RunView
+from tests.stories import Story
+
+
+def build_view(events):
+    view = RunView()
+    for event in events:
+        view.apply(event)
+    return view
+
+
+def summarize(organizations, effects):
+    *events, finished = Story().done
+    endpoints = tuple(
+        EndpointSummary(
+            id=f"{name}-{n}",
+            cluster="east",
+            organization=f"org{n}",
+            url=f"http://{name}.org{n}",
+            is_main=name == "main",
+        )
+        for n in range(organizations)
+        for name in ("main", "other")
+    )
+    notices = [Notice(time=1.0, text=f"effect {n} " + "word " * 20, is_effect=True) for n in range(effects)]
+    finished = finished.model_copy(update={"endpoints": endpoints})
+    view, stream = build_view([*events, *notices, finished]), io.StringIO()
+    assert short_summary.is_short(view)
+    short_summary.write(TextStream(stream), view, finished, [NextStep("Watch it", "bevel-tui dashboard")])
+    return stream.getvalue()
+
+
+def test_each_organization_gets_one_address():
+    text = summarize(organizations=2, effects=1)
+    assert ("main.org0" in text, "main.org1" in text, "other." in text, "effect 0" in text) == (True, True, False, True)
+    assert len(text.splitlines()) <= 12
+
+
+@pytest.mark.parametrize(("organizations", "effects"), [(40, 0), (2, 30), (40, 30)])
+def test_large_networks_fit_and_keep_the_next_command(organizations, effects):
+    lines = summarize(organizations, effects).splitlines()
+    assert sum(-(-len(line) // 80) for line in lines) <= 22
+    assert lines[-1].endswith("bevel-tui dashboard")
+
+
+def test_a_failed_run_gets_the_long_summary():
+    assert not short_summary.is_short(build_view(Story().failed))

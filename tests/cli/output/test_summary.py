@@ -1,0 +1,75 @@
+"""The summary of a run."""
+
+from __future__ import annotations
+
+import io
+
+import pytest
+
+from bevel_tui.cli.output.summary import write
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records.events import PlannedStep, RunFinished, RunStarted, StepFinished
+from bevel_tui.views.state import RunView
+
+
+@pytest.mark.parametrize(
+    ("kept_by", "headline"),
+    [
+        (None, "Network n (besu) is removed, after 1.0 s."),
+        ("Flux", "Network n (besu) is still partly running: other programs manage 1 release."),
+    ],
+)
+def test_a_network_that_runs_on_is_not_called_removed(kept_by: str | None, headline: str) -> None:
+    view = RunView()
+    step = PlannedStep(id="east/a/b", kind="release", cluster="east", release="b")
+    common = {"run": "r", "seq": 1, "time": 1.0}
+    view.apply(
+        RunStarted(
+            **common, command="destroy", network="n", plan="p", platform="besu", clusters=("east",), steps=(step,)
+        )
+    )
+    view.apply(
+        StepFinished(
+            **common, step=step.id, kind="release", cluster="east", outcome="unchanged", duration=0.0, kept_by=kept_by
+        )
+    )
+    view.apply(RunFinished(**common, outcome="ok", exit_code=0, duration=1.0))
+    stream = io.StringIO()
+    write(TextStream(stream), view)
+    assert headline in stream.getvalue()
+
+
+@pytest.mark.parametrize(
+    ("was_deployed", "headline"),
+    [
+        (
+            True,
+            "Network n (besu) was not fully updated, but it is still deployed: the time limit was reached after 1.0 s.",
+        ),
+        (False, "Network n (besu) is not deployed: the time limit was reached after 1.0 s."),
+    ],
+)
+def test_running_network_is_never_called_not_deployed(was_deployed: bool, headline: str) -> None:
+    view = RunView()
+    common = {"run": "r", "seq": 1, "time": 1.0}
+    view.apply(
+        RunStarted(**common, command="deploy", network="n", platform="besu", plan="p", clusters=("east",), steps=())
+    )
+    view.apply(
+        RunFinished(**common, outcome="timed-out", exit_code=4, duration=1.0, error="x", was_deployed=was_deployed)
+    )
+    stream = io.StringIO()
+    write(TextStream(stream), view)
+    assert headline in stream.getvalue()
+
+
+def test_run_interrupted_before_its_first_step_changed_nothing() -> None:
+    view = RunView()
+    common = {"run": "r", "seq": 1, "time": 1.0}
+    view.apply(RunStarted(**common, command="deploy", network="n", platform="besu", plan="p", clusters=(), steps=()))
+    stopped = {"outcome": "interrupted", "exit_code": 130, "duration": 1.0, "error": "Stopped.", "code": "interrupted"}
+    view.apply(RunFinished(**common, **stopped))
+    stream = io.StringIO()
+    write(TextStream(stream), view)
+    assert "Interrupted. Network n (besu) was not changed.\n" in stream.getvalue()
+    assert "cause" not in stream.getvalue()

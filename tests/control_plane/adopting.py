@@ -1,0 +1,112 @@
+"""What must hold of a network that was adopted on real control planes."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import click
+import yaml
+from textual.widgets import Button, OptionList
+
+from bevel_tui import api
+from bevel_tui.cli.import_network import describe_running
+from bevel_tui.network.load import load
+from bevel_tui.network.model import Network
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.wizard.session import Setup
+from bevel_tui.ui.wizard.start import StartScreen
+from tests.control_plane.customer import Customer, facts
+from tests.control_plane.planes import Plane
+from tests.operations.adopt.operating import Operator
+
+
+@dataclass(frozen=True, kw_only=True)
+class Expected:
+    """`unknown`: fields that the clusters do not tell. `routes`: releases that the first deployment adds, because Bevel's
+    charts lack them. `joins`: the organization that is added then, and `installs` some of its releases.
+    `fails`: checks that the charts' network does not pass."""
+
+    namespaces: Sequence[str]
+    unknown: Sequence[str] = ()
+    routes: frozenset[str] = frozenset()
+    joins: Mapping[str, Any] | None = None
+    installs: frozenset[str] = frozenset()
+    fails: Sequence[str] = ()
+
+
+async def adopt(somebody: Customer, planes: Sequence[Plane], expected: Expected) -> None:
+    """Adopt a network, test it and manage it. Then add an organization to it, if one is expected,
+    and deploy twice."""
+    contexts = [plane.name for plane in planes]
+    found = await api.adopt(contexts, namespaces=expected.namespaces, kubeconfig=somebody.kubeconfig)
+    assert [path for path, _ in found.unknown] == list(expected.unknown), found.unknown
+    await _offered_elsewhere(somebody, found.network, expected.namespaces)
+    operator = Operator(somebody, found.network)
+    operator.options = replace(operator.options, charts=os.environ.get("BEVEL_CHARTS"))
+    assert {change.step.rpartition("/")[2] for change in await operator.diff()} == expected.routes
+    if not expected.routes:
+        assert await operator.check() == []
+
+    before = [plane.mutations() for plane in planes]
+    assert await operator.deploy() == dict.fromkeys(expected.routes, "install")
+    written = [
+        place
+        for plane, was in zip(planes, before, strict=True)
+        for place in plane.mutations() - was
+        if "bevel-tui" not in place and not any(route in place for route in expected.routes)
+    ]
+    assert written == []
+    assert await operator.check() == []
+
+    if expected.joins is None:
+        return
+    kept = await facts(somebody, expected.namespaces)
+    document = operator.document
+    document["organizations"].append(dict(expected.joins))
+    operator.edit(document)
+    applied = await operator.deploy(*expected.fails)
+    assert set(applied.values()) == {"install"}, applied
+    assert expected.installs <= applied.keys()
+    now = await facts(somebody, expected.namespaces)
+    assert {key: (was, now.get(key)) for key, was in kept.items() if now.get(key) != was} == {}
+    assert await operator.diff() == []
+    assert await operator.check() == []
+    assert await operator.deploy(*expected.fails) == {}
+
+
+async def _offered_elsewhere(somebody: Customer, network: Network, namespaces: Sequence[str]) -> None:
+    """`import --existing` and the wizard describe the same network."""
+    running = [
+        {"name": one.name, "org_status": "existing", "k8s": {"context": network.cluster(one.cluster).context}}
+        for one in network.organizations
+    ]
+    folder = Path(somebody.kubeconfig).parent
+    file, preset = folder / "network.yaml", folder / "imported.yaml"
+    file.write_text(yaml.safe_dump({"network": {"type": network.platform.type, "organizations": running}}))
+
+    def describe() -> int:
+        with click.Context(click.Command("import")):
+            return describe_running(file, {}, None, preset, somebody.kubeconfig, force=True)
+
+    code = await asyncio.to_thread(describe)
+    assert (code, load(str(preset))) == (0, network)
+
+    setup = Setup(kubeconfig=somebody.kubeconfig)
+    async with BevelApp(StartScreen(setup, clusters=True)).run_test(size=(120, 40)) as pilot:
+        ways = pilot.app.screen.query_one(OptionList)
+        ways.highlighted = ways.get_option_index("adopt")
+        await pilot.press("enter")
+        async with asyncio.timeout(120):
+            while not any(screen.query("#view") for screen in pilot.app.screen_stack):
+                # several networks are in these clusters
+                for button in pilot.app.screen.query(Button):
+                    if all(namespace in str(button.label) for namespace in namespaces):
+                        button.press()
+                await pilot.pause(0.1)
+    judged = setup.draft.judge()
+    assert (judged.errors, judged.network) == ((), network)

@@ -1,0 +1,137 @@
+"""Shipped presets deploy on real control planes: strict validation, real RBAC, real controllers, real Helm.
+
+Only nodes, kubelets, gateways and DNS are played. With stand-in charts, each platform over two clusters and every other
+preset whose objects have fields of their own; with Bevel's charts, where BEVEL_CHARTS is set, every preset.
+tests/sandbox/test_whole.py deploys all of them on simulated clusters.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bevel_tui.network.load import load
+from bevel_tui.plan.build import build
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.records.steps import ReleaseStep
+from tests import preloaded
+from tests.control_plane.planes import Plane, write_kubeconfig
+from tests.control_plane.playing import Player
+
+ROOT = Path(__file__).parents[2]
+PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
+#: presets that are deployed with stand-in charts
+CHOSEN = (
+    "besu-consortium",
+    "besu-two-clusters",
+    "corda-enterprise-two-clusters",
+    "corda-two-clusters",
+    "fabric-chaincode",
+    "fabric-multi-orderer",
+    "indy-one-cluster",  # the only one with node ports
+    "indy-two-clusters",
+    "quorum-two-clusters",
+    "substrate-two-clusters",
+)
+#: their keys are names that a preset chooses
+FREE_KEYS = ("labels", "annotations", "data", "stringData", "binaryData", "matchLabels", "selector")
+SPEED = 20.0
+#: for one run: what hangs on a real control plane shall be explained, not waited for
+BUDGET = "240s"
+
+
+def bevel(*arguments: str) -> subprocess.CompletedProcess[str]:
+    return preloaded.run(arguments, os.environ, 400)
+
+
+def events(result: subprocess.CompletedProcess[str]) -> list[dict[str, Any]]:
+    return [json.loads(line) for line in result.stdout.splitlines()]
+
+
+def told(result: subprocess.CompletedProcess[str], player: Player) -> str:
+    """What a failure leaves behind that explains it."""
+    steps = [e for e in events(result) if e["type"] in {"step-failed", "run-finished", "finding"}]
+    quiet = [{k: v for k, v in e.items() if k != "endpoints"} for e in steps[-12:]]
+    return "\n".join(json.dumps(e)[:800] for e in quiet) + result.stderr[-1500:] + player.log.read_text()[-1500:]
+
+
+def list_fields(value: Any, path: str) -> Iterator[str]:
+    """The path of each field of an object, below `path`."""
+    yield path
+    if isinstance(value, dict) and path.rpartition(".")[2] not in FREE_KEYS:
+        for key, inner in value.items():
+            yield from list_fields(inner, f"{path}.{key}")
+    elif isinstance(value, (list, tuple)):
+        for inner in value:
+            yield from list_fields(inner, f"{path}[]")
+
+
+def list_fields_of_preset(preset: str) -> set[str]:
+    """The fields of all objects that a preset's releases install."""
+    releases = [step for step in build(load(preset)).steps if isinstance(step, ReleaseStep)]
+    objects = [manifest for step in releases for manifest in manifests(step)]
+    return {field for manifest in objects for field in list_fields(manifest, str(manifest["kind"]))}
+
+
+def test_other_presets_have_no_fields_of_their_own() -> None:
+    covered = set().union(*map(list_fields_of_preset, CHOSEN))
+    others = {preset: list_fields_of_preset(preset) - covered for preset in PRESETS if preset not in CHOSEN}
+    assert {preset: fields for preset, fields in others.items() if fields} == {
+        "fabric-one-cluster": {"Service.metadata.annotations"}  # for external-dns: tests/gateways runs the real one
+    }
+
+
+BEVEL_CHARTS = [
+    pytest.mark.bevel_charts,
+    pytest.mark.skipif("BEVEL_CHARTS" not in os.environ, reason="BEVEL_CHARTS is not set"),
+]
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize(
+    ("preset", "charts"),
+    [
+        *((preset, "stand-in") for preset in CHOSEN),
+        *(pytest.param(preset, "bevel", marks=BEVEL_CHARTS) for preset in PRESETS),
+    ],
+)
+def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
+    preset: str,
+    charts: str,
+    start_planes: Callable[..., list[Plane]],
+    play: Callable[..., Player],
+    tmp_path: Path,
+) -> None:
+    network = load(preset)
+    clusters = start_planes(*dict.fromkeys(cluster.context for cluster in network.clusters))
+    player = play(clusters, domains=[c.domain for c in network.clusters if c.domain], speed=SPEED)
+    try:
+        kubeconfig = str(write_kubeconfig(tmp_path / "kubeconfig", clusters))
+        common = ["--preset", preset, "--kubeconfig", kubeconfig]
+        if charts == "bevel":
+            common += ["--charts", os.environ["BEVEL_CHARTS"]]
+
+        first = bevel(*common, "--yes", "-o", "jsonl", "--timeout", BUDGET)
+        assert first.returncode == 0, told(first, player)
+        found = events(first)
+        checks = [e["result"]["status"] for e in found if e["type"] == "check-done"]
+        assert set(checks) <= {"ok", "skipped"}, told(first, player)
+        assert "ok" in checks or network.gateway.type == "none", "a network behind gateways answers from outside"
+        assert found[0]["simulated"] == [cluster.name for cluster in network.clusters]
+
+        before = [plane.mutations() for plane in clusters]
+        assert all(before), "requests are counted"
+        again = bevel(*common, "--yes", "-o", "jsonl", "--timeout", BUDGET)
+        assert again.returncode == 0, told(again, player)
+        changed = [dict(plane.mutations() - was) for plane, was in zip(clusters, before, strict=True)]
+        assert not any(changed), changed
+    finally:
+        player.stop()
+        for plane in clusters:
+            plane.stop()

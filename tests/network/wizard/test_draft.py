@@ -1,0 +1,351 @@
+"""Answers: proposals that every rule accepts, nothing lost on the way back, presets that come out as they went in."""
+
+from __future__ import annotations
+
+import itertools
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.network import load, save, shipped
+from bevel_tui.network import save as annotate
+from bevel_tui.network.history import Past
+from bevel_tui.network.wizard import choices as platforms
+from bevel_tui.network.wizard import questions as sections
+from bevel_tui.network.wizard.answers import SWITCH, Draft
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.steps import Step
+from bevel_tui.records.survey import FoundGateway, SurveyRow
+
+
+def drafted(platform: str = "besu", clusters: int = 2, gateway: str | None = None) -> Draft:
+    draft = Draft()
+    draft.pick([f"kind-c{i}" for i in range(clusters)])
+    draft.set(("platform", "type"), platform)
+    draft.set(("clusters", 0, "domain"), "c0.example.com")
+    if gateway:
+        draft.set(("gateway", "type"), gateway)
+    for index in range(clusters if gateway == "gateway-api" else 0):
+        draft.set(("clusters", index, "existing_gateway"), {"namespace": "edge", "name": "public"})
+        draft.set((SWITCH, "reach"), "everyone")
+    return draft
+
+
+CELLS = [
+    (platform, clusters, gateway)
+    for platform, clusters in itertools.product(PLATFORMS, (1, 2, 3))
+    for gateway, refused in platforms.refusals_by_gateway(platform, clusters).items()
+    if refused is None
+]
+
+
+@pytest.mark.parametrize(("platform", "clusters", "gateway"), CELLS)
+@pytest.mark.parametrize("organizations", [None, 1, 5])
+def test_what_is_proposed_is_a_network(platform: str, clusters: int, gateway: str, organizations: int | None) -> None:
+    draft = drafted(platform, clusters, gateway)
+    if organizations is not None:
+        while len(draft.organizations) < organizations:
+            draft.add_organization()
+        while len(draft.organizations) > organizations:
+            draft.remove_organization(1)
+    judgement = draft.judge()
+    assert not judgement.errors
+    assert judgement.network is not None
+    assert load.parse(save.dump(judgement.network)) == judgement.network
+    assert load.parse(annotate.dump_with_comments(judgement.network)) == judgement.network
+
+
+@pytest.mark.parametrize("platform", PLATFORMS)
+@pytest.mark.parametrize("clusters", [1, 2, 3, 7])
+def test_without_a_word_there_is_a_plan(platform: str, clusters: int) -> None:
+    draft = drafted(platform, clusters)
+    network = draft.judge().network
+    assert network is not None
+    assert {o.cluster for o in network.organizations} == {c.name for c in network.clusters}
+    assert api.plan(network).steps
+
+
+@pytest.mark.parametrize("name", shipped.names())
+def test_a_preset_that_is_opened_gives_the_same_plan(name: str) -> None:
+    network = api.load(name)
+    draft = Draft.of(network)
+    again = draft.judge().network
+    assert again is not None
+    assert api.plan(again).id == api.plan(network).id
+    assert load.parse(annotate.dump_with_comments(again)) == again
+
+
+def test_another_platform_keeps_what_was_said_of_the_first() -> None:
+    draft = drafted("besu")
+    draft.set(("platform", "chain_id"), 77)
+    draft.set(("organizations", 0, "besu", "validators"), 7)
+    before = draft.document()
+    draft.set(("platform", "type"), "fabric")
+    draft.set(("organizations", 0, "fabric", "orderers"), 5)
+    assert "besu" not in draft.document()["organizations"][0]
+    assert draft.document()["gateway"]["type"] == "haproxy"
+    draft.set(("platform", "type"), "besu")
+    assert draft.document() == before
+    draft.set(("platform", "type"), "fabric")
+    assert draft.document()["organizations"][0]["fabric"]["orderers"] == 5
+
+
+def test_deselected_cluster_keeps_its_answers() -> None:
+    draft = drafted(clusters=3)
+    draft.set(("clusters", 1, "name"), "middle")
+    draft.set(("~", "edge", 1), "existing")
+    draft.pick(["kind-c0", "kind-c2"])
+    assert draft.get(("~", "edge", 1)) == "install"
+    draft.pick(["kind-c0", "kind-c2", "kind-c1"])
+    assert draft.get(("clusters", 2, "name")) == "middle"
+
+
+def test_organizations_follow_a_cluster_that_is_renamed() -> None:
+    draft = drafted()
+    draft.set(("organizations", 1, "cluster"), "c1")
+    draft.set(("clusters", 1, "name"), "west")
+    assert draft.document()["organizations"][1]["cluster"] == "west"
+    assert draft.judge().network is not None
+
+
+def test_who_moves_takes_name_and_cluster_along() -> None:
+    draft = drafted()
+    names = [draft.get(("organizations", i, "name")) for i in (0, 1)]
+    places = [draft.get(("organizations", i, "cluster")) for i in (0, 1)]
+    assert draft.move_organization(1, -1) == 0
+    assert [draft.get(("organizations", i, "name")) for i in (1, 0)] == names
+    assert [draft.get(("organizations", i, "cluster")) for i in (1, 0)] == places
+    assert draft.move_organization(0, -1) == 0
+
+
+def test_sections_that_are_switched_off_are_kept_aside() -> None:
+    draft = drafted()
+    draft.set(("~", "keys"), "vault")
+    draft.set(("vault", "address"), "https://vault.example.com")
+    draft.set(("vault", "token"), {"env": "VAULT_TOKEN"})
+    assert draft.judge().network.vault is not None  # type: ignore[union-attr]
+    draft.set(("~", "keys"), "secrets")
+    assert "vault" not in draft.document()
+    draft.set(("~", "keys"), "vault")
+    assert draft.judge().network.vault is not None  # type: ignore[union-attr]
+
+
+def test_charts_come_from_the_one_source_that_was_chosen() -> None:
+    draft = drafted()
+    draft.set(("~", "charts"), "path")
+    draft.set(("charts", "ledger", "path"), "/srv/bevel")
+    draft.set(("~", "charts"), "repository")
+    assert any("exactly one" in p.message for p in draft.judge().errors)
+    draft.set(("charts", "ledger", "repository"), "https://charts.example.com")
+    assert draft.document()["charts"] == {"ledger": {"repository": "https://charts.example.com"}}
+    draft.set(("~", "charts"), "path")
+    assert draft.document()["charts"] == {"ledger": {"path": "/srv/bevel"}}
+
+
+def test_proposals_follow_what_the_survey_found() -> None:
+    draft = Draft()
+    draft.pick(["a", "b"])
+    gateway = FoundGateway("haproxy", "edge", "front", "192.0.2.1")
+    for name in ("a", "b"):
+        draft.learn(
+            SurveyRow(context=name, server="", state="reachable", complete=True, provider="EKS", simulated=True, external_dns=True, gateways=(gateway,))
+        )  # fmt: skip
+    draft.set(("platform", "type"), "fabric")
+    draft.set(("~", "edge", 1), "existing")
+    network = draft.judge().network
+    assert network is not None
+    assert [c.domain for c in network.clusters] == ["a.example.test", "b.example.test"]
+    assert {c.provider for c in network.clusters} == {"aws"}
+    assert network.dns.mode == "external-dns"
+    assert network.clusters[1].existing_gateway is not None
+    assert network.clusters[1].existing_gateway.service == "front"
+
+
+def test_one_domain_is_the_pattern_of_the_others() -> None:
+    draft = drafted(clusters=3)
+    assert [draft.get(("clusters", i, "domain")) for i in range(3)] == [f"c{i}.example.com" for i in range(3)]
+    draft.set(("clusters", 0, "domain"), "odd.example.com")
+    assert draft.get(("clusters", 1, "domain")) is None
+    found = draft.judge().errors
+    assert {sections.section_of(p, draft).id for p in found} == {"gateway"}
+
+
+@pytest.mark.parametrize(
+    ("context", "name"),
+    [
+        ("arn:aws:eks:eu-west-1:123456789012:cluster/East_1", "east-1"),
+        ("gke_project_europe-west1-b_prod", "prod"),
+        ("kind-lab", "lab"),
+        ("admin@talos", "talos"),
+        ("///", "cluster"),
+        ("x" * 90, "x" * 40),
+    ],
+)
+def test_clusters_get_short_names(context: str, name: str) -> None:
+    draft = Draft()
+    draft.pick([context])
+    assert draft.get(("clusters", 0, "name")) == name
+
+
+@pytest.mark.parametrize(
+    ("path", "value", "section"),
+    [
+        (("clusters", 0, "name"), "East!", "clusters"),
+        (("platform", "chain_id"), "many", "platform"),
+        (("gateway", "p2p_ports"), "9-1", "gateway"),
+        (("organizations", 1, "name"), "supplychain", "organizations"),
+        (("organizations", 0, "besu", "validators"), 60, "organizations"),
+        (("dns", "ttl"), 0, "services"),
+        (("dns", "mode"), "rfc2136", "services"),
+        (("name",), "No Blanks", "platform"),
+    ],
+)
+def test_what_is_wrong_is_said_where_it_is_put_right(path: tuple[str | int, ...], value: object, section: str) -> None:
+    draft = drafted()
+    draft.set(path, value)
+    judgement = draft.judge()
+    assert judgement.network is None
+    assert judgement.errors
+    assert section in {sections.section_of(problem, draft).id for problem in judgement.errors}
+    draft.set(path, None)
+    assert draft.judge().network is not None
+
+
+def test_a_secret_itself_is_refused_and_never_repeated() -> None:
+    draft = drafted()
+    draft.set(("~", "keys"), "vault")
+    draft.set(("vault", "address"), "https://vault.example.com")
+    token = next(f for group in sections.services(draft) for f in group.fields if f.path == ("vault", "token"))
+    draft.set(token.path, token.read("s.hunter2"))
+    problems = draft.judge().at(token.path)
+    assert problems
+    assert "hunter2" not in " ".join(p.message for p in problems)
+    draft.set(token.path, token.read("env:VAULT_TOKEN"))
+    assert not draft.judge().errors
+
+
+def test_simulated_clusters_get_names_of_directions() -> None:
+    draft = Draft()
+    draft.pick([f"sandbox-{number}" for number in range(1, 6)])
+    names = [draft.get(("clusters", position, "name")) for position in range(5)]
+    assert names == ["east", "west", "north", "south", "cluster-5"]
+
+
+@pytest.mark.parametrize("platform", PLATFORMS)
+def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
+    """Three networks on the same simulated clusters, each with nothing but proposals."""
+    plans: list[tuple[str, tuple[Step, ...]]] = []
+    for _ in range(3):
+        draft = Draft()
+        for context in ("sandbox-1", "sandbox-2"):
+            names = tuple(name for name, _ in plans)
+            draft.learn(SurveyRow(context=context, server="https://s", simulated=True, networks=names))
+        draft.pick(["sandbox-1", "sandbox-2"])
+        draft.set(("platform", "type"), platform)
+        network = draft.judge().network
+        assert network is not None, draft.judge().errors
+        neighbours = {
+            cluster.name: tuple(
+                Neighbour(name, tuple(step for step in other_steps if step.cluster == cluster.name))
+                for name, other_steps in plans
+            )
+            for cluster in (network.clusters if plans else ())
+        }
+        shared = OtherNetworks(neighbours)
+        steps = build(network, Past.of(network, shared.taken())).steps
+        join_shared_releases(steps, shared, network.name)  # raises an error if the networks collide
+        plans.append((network.name, steps))
+    assert len({name for name, _ in plans}) == 3
+
+
+def test_clusters_without_a_domain_get_names_with_addresses() -> None:
+    draft = Draft()
+    draft.pick(["kind-east", "kind-west"])
+    assert draft.judge().errors
+    draft.set((sections.SWITCH, "names"), "address")
+    network = draft.judge().network
+    assert network is not None and network.has_undecided_domains
+    asked = {field.path for section in sections.SECTIONS for group in section.groups(draft) for field in group.fields}
+    assert ("clusters", 0, "domain") not in asked and ("dns", "service") in asked
+    assert Draft.of(network).judge().network == network
+
+
+def test_monitoring_is_asked_where_nodes_have_metrics() -> None:
+    draft = drafted("besu")
+    draft.set((sections.SWITCH, "monitoring"), "prometheus")
+    draft.set(("monitoring", "labels"), {"release": "kube-prometheus-stack"})
+    network = draft.judge().network
+    assert network is not None and network.monitoring is not None
+    assert Draft.of(network).judge().network == network
+    draft.set((sections.SWITCH, "monitoring"), "none")
+    assert draft.judge().network.monitoring is None
+    assert "Monitoring" not in {group.title for group in sections.services(drafted("indy"))}
+
+
+def test_ranges_are_required_once_the_network_is_narrowed() -> None:
+    draft = Draft.of(api.load("besu-two-clusters"))
+    draft.set(("~", "reach"), "ranges")
+    assert [problem.path for problem in draft.judge().errors] == [("exposure", "source_ranges")]
+    draft.set(("exposure", "source_ranges"), ["203.0.113.0/24"])
+    narrowed = draft.judge().network
+    assert narrowed is not None and Draft.of(narrowed).document()["exposure"] == {"source_ranges": ["203.0.113.0/24"]}
+    draft.set(("~", "reach"), "everyone")
+    assert "exposure" not in draft.document()
+
+
+def test_a_running_network_is_not_taken_for_another_one() -> None:
+    network = api.load("fabric-two-clusters")
+    draft = Draft.of(network)
+    for context in draft.contexts:
+        draft.learn(SurveyRow(context=context, server="", provider="EKS", networks=(network.name,)))
+    assert draft.judge().network == network
+    assert not draft.get(("organizations", draft.add_organization(), "name")).startswith("member")
+
+
+@pytest.mark.parametrize(("answer", "rpc"), [("token", "token"), ("no-rpc", "none")])
+def test_json_rpc_is_narrowed_only_where_the_ledger_has_it(answer: str, rpc: str) -> None:
+    draft = Draft()
+    draft.pick(("a", "b"))
+    draft.set(("clusters", 0, "domain"), "a.acme.org")
+    draft.set(("~", "reach"), answer)
+    network = draft.judge().network
+    assert network is not None and network.exposure.rpc == rpc
+    assert Draft.of(network).reach == answer
+    draft.set(("platform", "type"), "fabric")
+    assert "exposure" not in draft.document()
+
+
+def test_new_networks_get_fast_blocks_and_loaded_ones_not():
+    besu, fabric = drafted("besu").judge().network.platform, drafted("fabric").judge().network.platform
+    assert (besu.block_period, besu.empty_block_period) == (2, 10)
+    assert [(channel.name, channel.batch.max_messages) for channel in fabric.channels] == [("allchannel", 500)]
+    assert Draft.of(api.load("fabric-two-two")).judge().network.platform.channels[0].batch is None
+
+
+def test_an_answer_about_blocks_wins_over_the_proposal():
+    draft = drafted("fabric")
+    draft.set(("platform", "channels", 0, "batch", "timeout"), "2s")
+    assert draft.get(("platform", "channels", 0, "batch", "max_messages")) == 500
+    batch = draft.judge().network.platform.channels[0].batch
+    assert (batch.timeout, batch.max_messages) == ("2s", 500)
+
+
+@pytest.mark.parametrize(("is_simulated", "rpc"), [(False, "token"), (True, "public")])
+def test_real_clusters_get_a_token_for_json_rpc(is_simulated, rpc):
+    draft = drafted("besu")
+    draft.learn(SurveyRow(context="kind-c0", server="", simulated=is_simulated))
+    assert draft.judge().network.exposure.rpc == rpc
+    draft.set((SWITCH, "reach"), "everyone")
+    assert draft.judge().network.exposure.rpc == "public"
+
+
+def test_proposed_organizations_follow_the_number_of_clusters() -> None:
+    draft, counts = Draft(), []
+    for contexts in ("a", "abc", "abcd", "abc"):
+        draft.pick(contexts)
+        counts.append(len(draft.organizations))
+    draft.set(("organizations", 0, "name"), "maker")
+    draft.pick("abcde")
+    assert [*counts, len(draft.organizations)] == [2, 3, 4, 3, 3]

@@ -1,0 +1,133 @@
+"""Fabric networks that were installed by the charts' README, adopted."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease
+from bevel_tui.platforms.fabric.adoption import describe, shared
+from tests.operations.adopt.fabric import Readme, vault
+from tests.operations.adopt.installing import person
+from tests.operations.adopt.operating import Operator, changed, versions
+
+USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
+
+
+@pytest.mark.sandbox
+@pytest.mark.timeout(300)
+async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:
+    async with person(tmp_path, "east") as somebody:
+        await Readme(somebody, "2.2.2").deploy()
+        before = await versions(somebody)
+        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        assert found.unknown == ()
+        operator = Operator(somebody, found.network)
+        assert operator.document["platform"] == {
+            "type": "fabric",
+            "version": "2.2.2",
+            "channels": [{"name": "allchannel", "participants": ["supplychain", "carrier"], "creator": "carrier"}],
+        }
+        assert await operator.diff() == []
+        assert await operator.deploy() == {}
+        assert all("bevel-tui" in name for name in changed(before, await versions(somebody)))
+
+
+@pytest.mark.sandbox
+@pytest.mark.timeout(300)
+async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    async with person(tmp_path, "east", "west") as somebody:
+        await Readme(somebody, carrier="west").deploy()
+        found = await api.adopt(["west", "east"], kubeconfig=somebody.kubeconfig)
+        operator = Operator(somebody, found.network)
+        founder, carrier = operator.document["organizations"]
+        assert founder["fabric"] == {"orderers": 3, "peers": 2, "cli": True, "users": USERS}
+        assert (carrier["name"], carrier["cluster"]) == ("carrier", "west")
+        assert await operator.diff() == []
+        assert await operator.check() == []
+        assert await operator.deploy() == {}
+
+        document = operator.document
+        document["organizations"][1]["fabric"]["peers"] = 2
+        document["organizations"].append({"name": "broker", "cluster": "west"})
+        operator.edit(document)
+        monkeypatch.setenv("VAULT_TOKEN", "t")
+        before = await versions(somebody)
+        applied = await operator.deploy()
+        assert set(applied.values()) == {"install"}
+        assert {"broker-ca", "peer1", "allchannel-update-1"} <= applied.keys()
+        assert (await operator.values("west", "carrier-net", "peer1"))["global"]["vault"] == vault("carrier")
+        touched = changed(before, await versions(somebody))
+        assert not [
+            name for name in touched if name.startswith(("StatefulSet supplychain-net", "Job supplychain-net/peer"))
+        ]
+        assert await operator.diff() == []
+
+
+def node(name: str, kind: str, organization: str, **more: Any) -> InstalledRelease:
+    values = {
+        "global": {"version": "2.5.3"},
+        "certs": {"orgData": {"orgName": organization}},
+        kind: {"localMspId": f"{organization}MSP"},
+    }
+    return InstalledRelease(name=name, chart=f"fabric-{kind}node", values={**values, **more})
+
+
+def playbooks() -> list[AdoptedNamespace]:
+    """Names that users chose in a network.yaml."""
+    channels = [{"name": "Trade", "participants": ["manufacturer", "store"]}]
+    join = {"peer": {"name": "store-peer", "channelName": "Trade"}}
+    return [
+        AdoptedNamespace(
+            cluster="west",
+            namespace="retail",
+            releases=[
+                InstalledRelease(name="ca-store", chart="fabric-ca-server"),
+                node("store-peer", "peer", "store"),
+                InstalledRelease(name="trade-store-peer", chart="fabric-channel-join", values=join),
+                InstalledRelease(name="install-coffee", chart="fabric-chaincode-install"),
+            ],
+            config_maps={"store-peer-orderer-tls-cacert": {"cacert": "  A\n  B\n"}},
+        ),
+        AdoptedNamespace(
+            cluster="east",
+            namespace="manufacturer-net",
+            releases=[
+                InstalledRelease(name="genesis", chart="fabric-genesis", values={"channels": channels}),
+                node("first", "orderer", "manufacturer"),
+            ],
+            config_maps={"orderer-tls-cacert": {"cacert": "A\nB"}},
+        ),
+    ]
+
+
+def test_the_orderers_certificate_joins_organizations() -> None:
+    store, manufacturer = playbooks()
+    assert shared(store) == shared(manufacturer) == {"AB"}
+
+
+def test_identities_that_no_preset_can_say_are_told() -> None:
+    manufacturer = playbooks()[1]
+    users = {"usersList": [{"identity": "user1"}, {"identity": "Purchasing Dept"}]}
+    peer = node("peer0", "peer", "manufacturer")
+    peer = replace(peer, values={**peer.values, "certs": {**peer.values["certs"], "users": users}})
+    found = describe([replace(manufacturer, releases=[*manufacturer.releases, peer])])
+    assert found.members[0].nodes["users"] == [{"name": "user1"}]
+    assert "cannot describe Purchasing Dept" in dict(found.unknown)["organizations[0].fabric.users"]
+
+
+def test_names_of_a_network_yaml_are_kept() -> None:
+    found = describe(playbooks())
+    manufacturer, store = found.members
+    assert manufacturer.names == {"orderer1": "first"}
+    assert store.name == "store"
+    assert store.names == {"store-ca": "ca-store", "peer0": "store-peer", "peer0-trade": "trade-store-peer"}
+    assert found.platform["channels"] == [{"name": "trade", "participants": ["manufacturer", "store"]}]
+    assert dict(found.unknown) == {
+        "platform.version": "existing nodes keep version 2.5.3; new nodes use 2.5.4",
+        "platform.chaincodes": "releases install-coffee stay unchanged; the preset has no chaincode",
+    }

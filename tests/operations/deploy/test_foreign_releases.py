@@ -1,0 +1,229 @@
+"""What another hand installed: refused before the first change, replaced only with a yes to exactly that release."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import gzip
+import json
+from types import SimpleNamespace
+from typing import Any
+
+import looptime  # noqa: F401 - its marker makes time virtual
+import pytest
+
+from bevel_tui.clusters.helm.driver import Operation
+from bevel_tui.operations.deploy.decide.gitops_releases import ApplyingProgram, staying_releases
+from bevel_tui.plan.decide.removals import is_removable
+from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.running.running import Running
+from bevel_tui.records.labels import NETWORK, TAKEN_OVER
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
+from tests.operations.deploy.views import apply_rule
+
+pytestmark = pytest.mark.looptime(start=0)
+
+GATEWAY = "east/gateway-ns/gateway"
+
+
+def install(world: Any, release: str = "gateway", namespace: str = "gateway-ns", status: str = "deployed") -> None:
+    """``helm install`` by somebody else."""
+    east = world.clusters["east"]
+    east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})
+    operation = Operation(verb="install", release=release, namespace=namespace, kubeconfig=None, context="east")  # type: ignore[arg-type]
+    step = world.release("east", namespace, release)
+    world.helm.record(operation, step, 1, status)
+    for obj in world.helm.manifest(step, operation):
+        east.apply(obj)
+
+
+def emissary(namespace: str, **marks: Any) -> list[dict[str, Any]]:
+    """A gateway and its Service, applied without Helm."""
+    labels = {"app": "edge"}
+    meta = {"name": "gateway", "namespace": namespace, **marks}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "e", "image": "x/emissary:3.9.1"}]}}
+    spec = {"type": "LoadBalancer", "selector": labels, "ports": [{"port": 80}]}
+    return [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}},
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": {"template": template}},
+        {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec},
+    ]
+
+
+async def refused(world: Any, **options: Any) -> Any:
+    """Deploy, and expect that nothing is changed."""
+    await asyncio.sleep(10)  # until the controllers have ended
+    before = world.versions()
+    events = await world.run(**options)
+    assert (events[-1].exit_code, events[-1].code) == (2, "destructive-change"), events[-1]
+    assert world.versions() == before
+    assert world.helm.operations == []
+    return events[-1]
+
+
+@pytest.mark.parametrize("status", ["deployed", "failed", "pending-upgrade"])
+async def test_gateway_of_another_program_is_refused_before_any_change(world: Any, status: str) -> None:
+    install(world, status=status)
+    end = await refused(world, allow_destructive=("gateway", "gateway-ns/gateway", "alpha"))
+    assert "clusters[0].existing_gateway" in end.error
+    assert (f"--allow-destructive {GATEWAY}" in end.remedy) == (status != "pending-upgrade")
+
+
+@pytest.mark.parametrize(
+    ("marks", "program"),
+    [
+        ({}, "another program"),
+        ({"annotations": {"argocd.argoproj.io/tracking-id": "edge:/Service:gateway-ns/gateway"}}, "Argo CD"),
+        ({"labels": {"kustomize.toolkit.fluxcd.io/name": "edge"}}, "Flux"),
+        (
+            {"annotations": {"meta.helm.sh/release-name": "edge", "meta.helm.sh/release-namespace": "gateway-ns"}},
+            "Helm release gateway-ns/edge",
+        ),
+    ],
+)
+async def test_gateway_without_helms_record_is_refused_with_its_setting(
+    world: Any, marks: dict[str, Any], program: str
+) -> None:
+    for obj in emissary("gateway-ns", **marks):
+        world.clusters["east"].put(obj)
+    end = await refused(world)
+    assert f"{program} created Service gateway" in end.error
+    assert "set clusters[0].existing_gateway in the preset to {namespace: gateway-ns, service: gateway}" in end.error
+
+
+async def test_a_gateway_without_a_service_needs_one_first(world: Any) -> None:
+    """As the examples of haproxy-ingress install it: the pods have the ports of their nodes."""
+    objects = emissary("gateway-ns")
+    objects[2]["spec"]["type"] = "ClusterIP"
+    for obj in objects:
+        world.clusters["east"].put(obj)
+    error = (await refused(world)).error
+    assert (
+        "No Service exposes gateway-ns/gateway externally" in error and "create a Service of type LoadBalancer" in error
+    )
+
+
+@pytest.mark.parametrize("complete", [True, False])
+async def test_definitions_that_kubectl_applied_are_used_as_they_are(world: Any, complete: bool) -> None:
+    refs = [ObjectRef("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{name}.x.io") for name in ("a", "b")]
+    world.plan = world.plan.changed(GATEWAY, expects=tuple(Expected(ref) for ref in refs))
+    east = world.clusters["east"]
+    for ref in refs if complete else refs[:1]:
+        meta = {"name": ref.name}
+        east.put({"apiVersion": ref.api_version, "kind": ref.kind, "metadata": meta})
+    if not complete:
+        assert "created CustomResourceDefinition a.x.io" in (await refused(world)).error
+        return
+    service = ObjectRef("v1", "Service", "gateway", "gateway-ns")
+    east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "gateway-ns"}})
+    for obj in emissary("gateway-ns"):
+        east.put(obj)
+    east.status("Service", service.namespace, service.name, loadBalancer={"ingress": [{"ip": "192.0.2.1"}]})
+    events = await world.run()
+    assert events[-1].exit_code == 0, events[-1].error
+    assert not [name for _, name in world.helm.verbs() if name == GATEWAY]
+
+
+async def test_gateway_that_the_user_permits_is_replaced_and_survives_destroy(world: Any) -> None:
+    install(world)
+    events = await world.run(allow_destructive=(GATEWAY,))
+    assert events[-1].exit_code == 0, events[-1].error
+    assert ("upgrade", GATEWAY) in world.helm.verbs()
+    east = world.clusters["east"]
+    labels = east.objects["v1", "Secret", "gateway-ns", "sh.helm.release.v1.gateway.v2"]["metadata"]["labels"]
+    assert (labels[NETWORK], labels[TAKEN_OVER]) == ("supply", "true")
+    assert (await world.run())[-1].exit_code == 0
+    events = await world.run("destroy", purge_data=True)
+    assert events[-1].exit_code == 0, events[-1].error
+    assert ("uninstall", GATEWAY) not in world.helm.verbs()
+    assert ("v1", "Service", "gateway-ns", "gateway") in east.objects
+    assert any("gateway-ns/gateway in east is kept" in e.text for e in events if e.type == "notice")
+
+
+async def test_destroy_leaves_releases_of_others_with_equal_names(world: Any) -> None:
+    install(world)
+    install(world, "validator-1", "alpha")
+    events = await world.run("destroy", purge_data=True)
+    assert events[-1].exit_code == 0, events[-1].error
+    assert world.helm.operations == []
+
+
+@pytest.mark.parametrize("kind", ["Secret", "ConfigMap"])
+async def test_a_release_is_found_by_the_namespace_in_its_record(world: Any, kind: str) -> None:
+    record = json.dumps({"name": "validator-1", "namespace": "alpha", "version": 1, "manifest": ""})
+    text = base64.b64encode(gzip.compress(record.encode())).decode()
+    data = {"release": base64.b64encode(text.encode()).decode() if kind == "Secret" else text}
+    labels = {"owner": "helm", "name": "validator-1", "status": "deployed", "version": "1"}
+    meta = {"name": "sh.helm.release.v1.validator-1.v1", "namespace": "flux-system", "labels": labels}
+    east = world.clusters["east"]
+    east.put({"apiVersion": "v1", "kind": kind, "metadata": meta, "data": data})
+    stored = await apply_rule(east, lambda view: view.stored_elsewhere("alpha", "validator-1"))
+    assert stored is not None and (stored.kind, stored.namespace) == (kind, "flux-system")
+    assert await apply_rule(east, lambda view: view.stored_elsewhere("beta", "validator-1")) is None
+    install(world, "validator-1", "alpha")
+    east.remove("v1", "Secret", "alpha", "sh.helm.release.v1.validator-1.v1")
+    end = await refused(world)
+    assert f"stores the release record in {kind}s in namespace flux-system" in end.error
+
+
+@pytest.mark.parametrize(
+    ("history", "applied", "removable"),
+    [
+        (("supply",), False, True),
+        ((None, "supply"), True, False),  # a version before 0.2 took it over
+        (("gone",), True, True),  # the network that installed it was removed before this one
+        (("gone",), False, False),
+        ((None,), True, False),
+    ],
+)
+def test_only_own_gateways_are_removed(history: tuple[str | None, ...], applied: bool, removable: bool) -> None:
+    step = ReleaseStep(
+        id="east/gateway", cluster="east", namespace="n", release="g", chart="c", chart_version="1", origin="gateways"
+    )
+    records = tuple(Record(number, "deployed", "", network=name) for number, name in enumerate(history, 1))
+    proposal = SimpleNamespace(former_steps=[step] * applied, shared=OtherNetworks(), running=Running("supply"))
+    assert is_removable(proposal, step, records) == removable
+
+
+@pytest.mark.parametrize("flux", [True, False])
+async def test_an_adopted_release_is_not_installed_again_over_itself(world: Any, flux: bool) -> None:
+    """Helm's record is not in the release's namespace."""
+    world.plan = world.plan.changed("east/alpha/validator-1", decided=())
+    install(world, "validator-1", "alpha")
+    east = world.clusters["east"]
+    east.remove("v1", "Secret", "alpha", "sh.helm.release.v1.validator-1.v1")
+    if flux:
+        workload = east.objects["apps/v1", "StatefulSet", "alpha", "validator-1"]
+        workload["metadata"]["labels"] = {"helm.toolkit.fluxcd.io/name": "founder"}
+    events = await world.run()
+    assert events[-1].exit_code == 0, events[-1].error
+    assert ("install", "east/alpha/validator-1") not in world.helm.verbs()
+    events = await world.run("destroy")
+    assert ("uninstall", "east/alpha/validator-1") not in world.helm.verbs()
+    (warning,) = [e.text for e in events if e.type == "notice" and "does not remove such releases" in e.text]
+    assert ("HelmReleases from the Git repository: founder" in warning) == flux
+
+
+async def test_a_release_that_flux_took_over_is_changed_only_there(world: Any) -> None:
+    await world.run()
+    workload = world.clusters["east"].objects["apps/v1", "StatefulSet", "alpha", "validator-1"]
+    workload["metadata"]["labels"] = {"helm.toolkit.fluxcd.io/name": "founder"}
+    assert (await world.run())[-1].exit_code == 0
+    world.plan = world.plan.changed("east/alpha/validator-1", values={"more": True})
+    world.helm.operations.clear()
+    end = await refused(world)
+    assert "make this change in the Git repository that Flux syncs from" in end.error
+
+
+def test_the_way_to_remove_releases_of_others_keeps_their_keys() -> None:
+    values = {"settings": {"removeGenesisOnDelete": False}, "removeKeysOnDelete": {"enabled": False}}
+    step = ReleaseStep(
+        id="g", cluster="east", namespace="a", release="genesis", chart="c", chart_version="1", values=values
+    )
+    (argocd,) = staying_releases([(step, ApplyingProgram("Argo CD", "a-genesis"))], purge=False)
+    assert "first set removeKeysOnDelete.enabled, settings.removeGenesisOnDelete to false" in argocd
+    assert argocd.index("first set") < argocd.index("argocd app delete a-genesis")
+    (flux,) = staying_releases([(step, ApplyingProgram("Flux", "genesis"))], purge=False)
+    assert flux.index("spec.uninstall.disableHooks") < flux.index("remove their HelmReleases")
+    assert "first" not in staying_releases([(step, ApplyingProgram("Flux", "genesis"))], purge=True)[0]

@@ -1,0 +1,151 @@
+"""A Job that fails again and again is named with its own error, and given up at the third time."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+import looptime  # noqa: F401 - its marker makes time virtual
+import pytest
+
+from bevel_tui.operations.deploy.install.job_errors import JobErrors
+from bevel_tui.records.steps import ObjectRef
+
+JOB = ObjectRef("batch/v1", "Job", "certs", "alpha")
+SECRET = ObjectRef("v1", "Secret", "node-tls", "alpha")
+REFUSED = "Error: Response from server: Error Code: 20 - Authentication failure"
+
+
+def told(errors: JobErrors, missing: tuple[ObjectRef, ...] = ()) -> list[tuple[str, bool]]:
+    return [(finding.cause, finding.terminal) for finding in errors.findings("east", [JOB], missing)]
+
+
+def test_the_same_error_three_times_ends_the_wait() -> None:
+    errors = JobErrors()
+    for attempt in range(3):
+        assert not any(terminal for _, terminal in told(errors))
+        errors.ended(
+            "certs", "main", [f"2026/01/0{attempt} starting", REFUSED, "cp: cannot stat"], attempt, failed=True
+        )
+        assert REFUSED in told(errors)[0][0]
+    assert told(errors) == [(f"Job certs ended 3 times with the same error: {REFUSED}", True)]
+
+
+def test_different_errors_are_no_reason_to_give_up() -> None:
+    errors = JobErrors()
+    for words in ("error: no token", "error: no certificate", "error: no key"):
+        errors.ended("certs", "main", [words], 0.0, failed=True)
+    assert told(errors) == [("Job certs ended with an error: error: no key", False)]
+
+
+def test_a_component_that_does_not_answer_gets_time_to_start() -> None:
+    errors = JobErrors()
+    for now, terminal in ((0.0, False), (2.0, False), (18.0, False), (44.0, True)):
+        errors.ended("certs", "main", ["Error: dial tcp: lookup peer0.alpha: no such host"], now, failed=True)
+        assert told(errors)[0][1] is terminal
+
+
+def test_a_missing_object_is_no_error_of_a_job() -> None:
+    """Bevel's scripts ask for their Secret before they create it."""
+    errors = JobErrors()
+    absent = 'Error from server (NotFound): secrets "node-tls" not found'
+    errors.ended("certs", "main", [absent, "wget: bad address 'map.example'"], 1.0, failed=True)
+    assert told(errors) == [("Job certs ended with an error: wget: bad address 'map.example'", False)]
+
+
+def test_job_error_counts_while_its_result_is_missing() -> None:
+    errors = JobErrors()
+    for _ in range(3):
+        errors.ended("certs", "main", [REFUSED, "Certificate generation complete."], 0.0, failed=False)
+    assert told(errors) == []
+    ((cause, terminal),) = told(errors, missing=(SECRET,))
+    assert cause == f"Job certs ended without creating Secret node-tls 3 times with the same error: {REFUSED}"
+    assert terminal
+    errors.ended("certs", "main", ["done"], 1.0, failed=False)
+    assert told(errors, missing=(SECRET,)) == []
+
+
+def attempt(cluster: Any, restarts: int) -> None:
+    ended = {"terminated": {"exitCode": 1, "reason": "Error"}}
+    status = {"name": "main", "restartCount": restarts, "state": ended, "lastState": ended if restarts else {}}
+    cluster.put(
+        {
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {
+                "name": "genesis-init-x",
+                "namespace": "alpha",
+                "ownerReferences": [{"kind": "Job", "name": "genesis-init", "controller": True}],
+            },
+            "status": {"phase": "Running", "containerStatuses": [status]},
+        }
+    )
+
+
+@pytest.mark.looptime(start=0)
+async def test_a_refused_job_is_named_at_its_first_failure(world: Any) -> None:
+    cluster = world.clusters["east"]
+    cluster.stuck.add("genesis-init")
+    cluster.log["alpha/genesis-init-x/main"] = ("enrolling", REFUSED)
+    loop = asyncio.get_running_loop()
+    for restarts, when in enumerate((20.0, 32.0, 54.0)):
+        loop.call_later(when, attempt, cluster, restarts)
+    seen = []
+    events = await world.run()
+    seen = [e for e in events if e.type == "finding-raised" and e.finding.kind == "Job"]
+    assert [(e.finding.terminal, REFUSED in e.finding.cause) for e in seen] == [(False, True), (True, True)]
+    (end,) = [e for e in events if e.type == "step-finished" and e.step == "east/alpha/genesis"]
+    assert end.outcome == "failed"
+    assert REFUSED in end.reason
+    assert 54 <= end.duration < 60
+
+
+@pytest.mark.looptime(start=0)
+async def test_log_of_a_new_attempt_does_not_explain_the_failure(world: Any) -> None:
+    """The kubelet starts the container again before its log is read."""
+    cluster = world.clusters["east"]
+    cluster.stuck.add("genesis-init")
+    cluster.log["alpha/genesis-init-x/main"] = ("enrolling",)
+    cluster.log_before["alpha/genesis-init-x/main"] = ("enrolling", REFUSED)
+
+    def fail_and_restart() -> None:
+        attempt(cluster, 0)
+        pod = cluster.objects["v1", "Pod", "alpha", "genesis-init-x"]
+        pod["status"]["containerStatuses"][0]["state"] = {"running": {}}
+
+    asyncio.get_running_loop().call_later(20.0, fail_and_restart)
+    events = await world.run(timeout=60.0)
+    seen = [e.finding.cause for e in events if e.type == "finding-raised" and e.finding.kind == "Job"]
+    assert seen and REFUSED in seen[0]
+
+
+@pytest.mark.looptime(start=0)
+async def test_a_crashing_pod_of_a_needed_release_is_named(world: Any) -> None:
+    """The validator waits, because a pod of the genesis' release, which it needs, has begun to crash."""
+    cluster = world.clusters["east"]
+    cluster.stuck.add("validator-1")
+    pod = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {
+            "name": "genesis-init-crash",
+            "namespace": "alpha",
+            "ownerReferences": [{"kind": "Job", "name": "genesis-init", "controller": True}],
+        },
+        "status": {
+            "phase": "Running",
+            "containerStatuses": [
+                {
+                    "name": "ca",
+                    "restartCount": 4,
+                    "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+                    "lastState": {"terminated": {"exitCode": 2}},
+                }
+            ],
+        },
+    }
+    cluster.log["alpha/genesis-init-crash/ca"] = ("panic: no key",)
+    asyncio.get_running_loop().call_later(60, cluster.put, pod)
+    events = await world.run(timeout=120.0)
+    named = [e for e in events if e.type == "finding-raised" and e.step == "east/alpha/validator-1"]
+    assert any(e.finding.code == "POD-CRASH" and "panic: no key" in e.finding.cause for e in named), named

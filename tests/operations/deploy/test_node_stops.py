@@ -1,0 +1,70 @@
+"""The wait for a node's turn, on simulated clusters, for an operator who reaches only one of two clusters."""
+
+import asyncio
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.connect_clusters import close_connections, connect_all
+from bevel_tui.clusters.nodes import node_stops
+from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.plan.build import build
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.network.documents import BESU, FABRIC, change, network
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+
+SHARED_BESU = change(
+    BESU,
+    ("organizations.0.besu", {"validators": 3, "members": 0}),
+    ("organizations.1.besu", {"validators": 1, "members": 0}),
+)
+SHARED_FABRIC = change(
+    FABRIC,
+    ("organizations.0.fabric", {"orderers": 2, "peers": 1}),
+    ("organizations.1.fabric", {"orderers": 1, "peers": 0}),
+)
+
+
+async def scale(access, ref, replicas):
+    await access.client.patch(ref, {"spec": {"replicas": replicas}})
+    async for _, stateful_set in access.client.watch(
+        "apps/v1", "StatefulSet", ref.namespace, fields=f"metadata.name={ref.name}"
+    ):
+        if stateful_set and stateful_set["status"].get("readyReplicas", 0) == replicas:
+            return
+
+
+@pytest.mark.parametrize(
+    ("document", "own_id", "foreign_set"),
+    [
+        (SHARED_BESU, "east/supplychain-bes/validator-1", ("besu-node-validator-carrier-1", "carrier-bes")),
+        (SHARED_FABRIC, "east/supplychain-net/orderer1", ("fabric-orderernode-orderer-carrier-1", "carrier-net")),
+    ],
+    ids=["besu", "fabric"],
+)
+async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_set, tmp_path, monkeypatch):
+    whole, own = network(document), network(change(document, ("organizations.1.managed", False)))
+    specs, domains = [ClusterSpec(c.context) for c in whole.clusters], [c.domain for c in whole.clusters]
+    async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
+        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        assert [event async for event in api.deploy(whole, options)][-1].exit_code == 0
+        clusters = await connect_all(whole, {"east", "west"}, str(running.kubeconfig))
+        stops = NodeStops(own, build(whole).steps, {"east": clusters["east"]})
+        node, foreign_ref = stops.find_node(own_id), ObjectRef("apps/v1", "StatefulSet", *foreign_set)
+        assert [report async for report in stops.wait_for_turn(node)] == []
+
+        await scale(clusters["west"], foreign_ref, 0)
+        with monkeypatch.context() as impatient, pytest.raises(BevelError, match="of carrier is down"):
+            impatient.setattr(node_stops, "PATIENCE", 0.0)
+            await anext(stops.wait_for_turn(node))
+
+        reports = stops.wait_for_turn(node)
+        assert (await anext(reports)).kind == "waits"
+        await scale(clusters["west"], foreign_ref, 1)
+        async with asyncio.timeout(60):
+            assert {report.kind async for report in reports} <= {"waits"}
+        await close_connections(clusters.values())

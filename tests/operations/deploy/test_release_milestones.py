@@ -1,0 +1,117 @@
+"""Steps that wait for a part of a release: they begin when it is there, and the release's end stays its own."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import looptime  # noqa: F401 - its marker makes time virtual
+import pytest
+
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.run.task_scheduler import Hold
+from bevel_tui.records.steps import Expected, ObjectRef, StepNeed
+
+pytestmark = pytest.mark.looptime(start=0)
+
+VALIDATOR, GENESIS = "east/alpha/validator-1", "east/alpha/genesis"
+SET = ObjectRef("apps/v1", "StatefulSet", "slow", "alpha")
+MAP = ObjectRef("v1", "ConfigMap", "besu-genesis", "alpha")
+
+
+def waits(world: Any, step: str, *needs: StepNeed) -> None:
+    world.plan = world.plan.changed(step, waits=needs)
+
+
+def slow_genesis(world: Any) -> None:
+    """The genesis release has a StatefulSet besides, which never gets ready by itself."""
+    release = world.release("east", "alpha", "genesis")
+    world.plan = world.plan.changed(GENESIS, expects=(*release.expects, Expected(SET)))
+    world.clusters["east"].stuck.add("slow")
+
+
+def started(events: list[Any]) -> dict[str, int]:
+    return {event.step: index for index, event in enumerate(events) if event.type == "step-started"}
+
+
+def outcomes(events: list[Any]) -> dict[str, str]:
+    return {event.step: event.outcome for event in events if event.type == "step-finished"}
+
+
+async def test_a_made_object_starts_its_reader_before_the_release_ends(world: Any) -> None:
+    slow_genesis(world)
+    waits(world, "handoff/genesis/alpha->beta", StepNeed(GENESIS, "made", (MAP,)))
+    events = await world.run(budgets={"release": 60.0})
+    ended = outcomes(events)
+    assert ended["handoff/genesis/alpha->beta"] == "ok"
+    assert ended[GENESIS] == "timed-out"
+    # whatever did not say that a part is enough has waited for the end
+    assert ended[VALIDATOR] == "skipped"
+    assert GENESIS in (events[-1].error or "")
+
+
+async def test_whoever_builds_on_an_early_step_waits_for_the_rest(world: Any) -> None:
+    waits(world, "handoff/peers/alpha->beta", StepNeed(VALIDATOR, "applied"))
+    world.clusters["east"].stuck.add("validator-1")
+    ended = outcomes(await world.run(budgets={"release": 60.0}))
+    assert ended["handoff/peers/alpha->beta"] == "ok"
+    assert ended["west/beta/genesis"] == "skipped"
+
+
+async def test_a_step_that_needs_a_part_only_survives_its_neighbour(world: Any) -> None:
+    waits(world, "handoff/peers/alpha->beta", StepNeed(VALIDATOR, "applied"))
+    waits(world, "west/beta/genesis", StepNeed(VALIDATOR, "applied"))
+    waits(world, "west/beta/member", StepNeed(VALIDATOR, "applied"))
+    world.clusters["east"].stuck.add("validator-1")
+    events = await world.run(budgets={"release": 60.0})
+    ended = outcomes(events)
+    assert (ended["west/beta/genesis"], ended["west/beta/member"]) == ("ok", "ok")
+    assert ended[VALIDATOR] == "timed-out"
+    assert events[-1].exit_code == 4
+    assert VALIDATOR in events[-1].error
+
+
+async def test_waiting_step_fails_with_its_neighbours_cause(world: Any) -> None:
+    waits(world, VALIDATOR, StepNeed(GENESIS, "applied"))
+    world.clusters["east"].failing.add("genesis-init")
+    world.clusters["east"].stuck.add("validator-1")
+    events = await world.run()
+    ended = {event.step: event for event in events if event.type == "step-finished"}
+    assert ended[VALIDATOR].outcome == "failed"
+    assert "genesis-init" in ended[VALIDATOR].reason
+    assert ended[VALIDATOR].duration < 60
+
+
+async def test_an_upgrade_is_waited_for_to_its_end(world: Any) -> None:
+    assert (await world.run())[-1].exit_code == 0
+    waits(world, "handoff/genesis/alpha->beta", StepNeed(GENESIS, "made", (MAP,)))
+    slow_genesis(world)
+    release = world.release("east", "alpha", "genesis")
+    world.plan = world.plan.changed(GENESIS, values={**release.values, "count": 2})
+    events = await world.run(budgets={"release": 60.0})
+    assert outcomes(events)["handoff/genesis/alpha->beta"] == "skipped"
+
+
+async def test_objects_of_a_former_installation_are_no_parts() -> None:
+    def found(uid: str) -> Any:
+        return lambda ref: {"metadata": {"uid": uid}, "data": {}}
+
+    need = StepNeed(GENESIS, "made", (MAP,))
+    told: list[Any] = []
+    parts = ReleaseParts((need,), Hold(lambda: None, told.append))
+    parts.remember(found("old"))
+    parts.look(found("old"))
+    assert told == []
+    parts.look(found("new"))
+    parts.look(found("new"))
+    assert told == [need]
+
+
+async def test_a_part_has_the_data_keys_that_come_later() -> None:
+    need = StepNeed(GENESIS, "made", (MAP,))
+    told: list[Any] = []
+    parts = replace(ReleaseParts((need,), Hold(lambda: None, told.append)), later={MAP: ("peers",)})
+    parts.look(lambda ref: {"metadata": {}, "data": {}})
+    assert told == []
+    parts.look(lambda ref: {"metadata": {}, "data": {"peers": ""}})
+    assert told == [need]

@@ -1,0 +1,13 @@
+"""Apply a pure rule about one cluster to a cluster in memory."""
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.operations.deploy.compare.compare_steps import unpack_record
+from bevel_tui.operations.deploy.decide.cluster_view import ClusterView
+from bevel_tui.operations.deploy.decide.questions import Unpacked
+from bevel_tui.plan.running.running import Running
+
+
+async def apply_rule(cluster, rule):
+    clusters = {"east": ConnectedCluster("east", "east", None, cluster)}
+    return await evaluate(lambda now: rule(ClusterView(now, "east")), Running(""), clusters, {Unpacked: unpack_record})

@@ -1,0 +1,34 @@
+"""Copies of a renewed certificate in objects that a GitOps program applies."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.helm.running_values import FLUX_NAME
+from bevel_tui.operations.renewal.certificate_copies import replace_copies
+from bevel_tui.sandbox.ledger_certificates import self_signed
+
+
+class Namespace:
+    def __init__(self, *objects: Any) -> None:
+        self.objects, self.changes = objects, {}
+
+    async def list(self, *_: Any, **__: Any) -> Any:
+        return self.objects
+
+    async def patch(self, ref: Any, change: Any) -> Any:
+        self.changes[ref.name] = change["data"]
+        return {}
+
+
+async def test_objects_from_git_are_named_for_the_operator() -> None:
+    (old, _), (new, _) = self_signed("ca"), self_signed("ca")
+    meta = {"namespace": "mill-net"}
+    own = {"metadata": {**meta, "name": "own"}, "data": {"ca": old.decode()}}
+    flux = {"metadata": {**meta, "name": "flux", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": old.decode()}}
+    other = {"metadata": {**meta, "name": "other", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": "text"}}
+    client = Namespace(own, flux, other)
+    access = ConnectedCluster("east", "east", None, client)  # type: ignore[arg-type]
+    assert await replace_copies(access, "mill-net", ["ConfigMap"], old, new) == ("ConfigMap mill-net/flux",)
+    assert client.changes == {"own": {"ca": new.decode()}, "flux": {"ca": new.decode()}}

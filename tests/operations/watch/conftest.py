@@ -1,0 +1,5 @@
+"""The clusters in memory, which the tests of deployments define."""
+
+from tests.operations.deploy.conftest import world
+
+__all__ = ["world"]

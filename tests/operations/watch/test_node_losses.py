@@ -1,0 +1,41 @@
+"""What a running network would lose with a Kubernetes node or a restart, on simulated clusters."""
+
+import asyncio
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.diagnosis.relations.node_losses import Restart, judge_restart, list_node_losses
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.plan.test_pod_settings import make_network
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+
+
+async def test_four_validators_on_three_nodes_risk_the_ledger(tmp_path):
+    organizations = [{"name": "one", "cluster": "east", "namespace": "one", "besu": {"validators": 4, "members": 0}}]
+    network = make_network("besu", gateway={"type": "none"}, organizations=organizations)
+    async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as running:
+        kubeconfig = str(running.kubeconfig)
+        options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
+        assert [event async for event in api.deploy(network, options)][-1].exit_code == 0
+
+        async with api.watch([network], kubeconfig=kubeconfig) as watching, asyncio.timeout(60):
+
+            def judge(number):
+                return judge_restart(watching.now(), "east", "one", pod=f"besu-node-validator-{number}-0")
+
+            while not (losses := list_node_losses(watching.now(), watching.now().networks[0])):
+                await asyncio.sleep(0.2)
+            assert [[service.name for service in loss.services] for loss in losses] == [["the ledger"]]
+            assert judge(1) == Restart()
+
+            async with await KubeClient.connect("east", kubeconfig) as client:
+                stateful_set = ObjectRef("apps/v1", "StatefulSet", "besu-node-validator-4", "one")
+                await client.patch(stateful_set, {"spec": {"replicas": 0}})
+            while not judge(1).objection:
+                await asyncio.sleep(0.2)
+            assert "validator-4 of one is down" in judge(1).objection and judge(4) == Restart()
