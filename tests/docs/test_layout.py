@@ -1,0 +1,37 @@
+"""The layout of the code, and the pages that describe it."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+
+import pytest
+
+from tests.docs.pages import ROOT
+
+PACKAGE = ROOT / "bevel_tui"
+ARCHITECTURE = ROOT / "docs/development/architecture.md"
+PAGES = [ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs/development").glob("*.md"))]
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_every_named_python_file_exists(page):
+    folders = ("bevel_tui", "tests", "tools", "benchmarks")
+    paths = [path.as_posix() for folder in folders for path in (ROOT / folder).rglob("*.py")]
+    names = set(re.findall(r"[\w/]+\.py\b", page.read_text("utf-8")))
+    assert [name for name in names if not any(path.endswith(f"/{name.lstrip('/')}") for path in paths)] == []
+
+
+def test_the_architecture_names_all_of_at_most_fourteen_folders():
+    folders = {path.parent.name for path in PACKAGE.glob("*/__init__.py")} - {"engine"}  # only re-exports
+    assert len(folders) <= 14
+    assert [name for name in folders if f" {name}/" not in ARCHITECTURE.read_text("utf-8")] == []
+
+
+def test_no_folder_has_more_than_35_modules():
+    counts = Counter(path.parent for path in PACKAGE.rglob("*.py") if path.name != "__init__.py")
+    assert {folder: count for folder, count in counts.items() if count > 35} == {}
+
+
+def test_contributing_stays_within_1000_words():
+    assert len((ROOT / "CONTRIBUTING.md").read_text("utf-8").split()) <= 1000
