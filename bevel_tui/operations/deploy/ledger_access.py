@@ -173,7 +173,9 @@ async def read_ledger_members(
 ) -> Mapping[str, str] | None:
     """The reader for that question."""
     reader = platform(question.network.platform.type).member_reader()
+    if reader is None:
+        return None
     try:
-        return reader and await reader.read_members(ClusterLedger(question.network, question.plan, clusters))
+        return await reader.read_members(ClusterLedger(question.network, question.plan, clusters))
     except (LedgerUnreadable, BevelError, ApiError):
         return None
