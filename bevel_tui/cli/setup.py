@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 import click
 
@@ -62,12 +62,18 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
     with api.terminal_taken():
         code = app.run()
     if code == _TO_DEMO:
-        from bevel_tui.cli.demo import run_screens
-
-        return run_screens()
+        return _run_demo()
     if not is_served():
         _print_result(app, setup)
     return int(code or 0)
+
+
+def _run_demo() -> int:
+    """Hand over to the command `demo`, as if the user had typed it. That command builds on this module."""
+    root = click.get_current_context().find_root()
+    demo = cast("click.Group", root.command).get_command(root, "demo")
+    assert demo is not None  # noqa: S101 - it is one of the program's commands
+    return int(root.invoke(demo) or 0)
 
 
 @contextmanager

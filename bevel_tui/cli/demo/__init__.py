@@ -52,10 +52,10 @@ def command(ctx: click.Context, /) -> None:
     shrink_tls_buffers()
     if not options.shows_screens():
         ctx.exit(asyncio.run(print_demo(parse(PRESET), SPEED)))
-    ctx.exit(run_screens())
+    ctx.exit(_run_screens())
 
 
-def run_screens() -> int:
+def _run_screens() -> int:
     """Show the demo on its screens, and return the exit code. Raises BevelError for invalid settings."""
     from bevel_tui.cli.demo.in_lines import print_next_steps
     from bevel_tui.cli.output.choose_renderer import results

@@ -129,9 +129,9 @@ class StartScreen(BaseScreen):
         for network in self._networks:
             headline = network.headline
             state_style = theme_style(style(headline.state))
-            name = Content.assemble((f"{glyph(headline.state)} ", state_style), (clean(network.facts.name), "bold"))
+            title = Content.assemble((f"{glyph(headline.state)} ", state_style), (clean(network.facts.name), "bold"))
             prompt = Content.assemble(
-                "  ", name, " " * max(2, _TITLE_WIDTH - name.cell_length), (headline.word, state_style)
+                "  ", title, " " * max(2, _TITLE_WIDTH - title.cell_length), (headline.word, state_style)
             )
             if self.app.size.width < 100:
                 below = (
