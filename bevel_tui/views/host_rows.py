@@ -18,6 +18,8 @@ HERE = "here"
 #: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
 PENDING, UNUSED = "planned", ""
 STAGES = ("DNS", "TCP", "TLS", "Route")
+#: the answer from a pod for a name that fails behind the gateway
+GATEWAY_ONLY = "only the gateway was tested"
 _WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
 _DNS = ("dns-resolves", "dns-address")
 #: the checks whose target creates a row
@@ -167,6 +169,7 @@ def _build_local_row(
 
     dns, tcp, tls = judge_stage(*_DNS), judge_stage("tcp-connect"), judge_stage("tls-handshake")
     route = judge_stage("route-object", "route-backend", "route-certificate", "route-address")
+    route = PENDING if route == "ok" and PENDING in (dns, tcp, tls) else route  # the columns fill from left to right
     # that a name is open to strangers is no fault of the way to it, so the problem has a row of its own
     checks = tuple(check for check in checks if check.category != "exposure")
     problem = _find_problem(checks)
@@ -241,7 +244,7 @@ def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[
     if row.state != "ok":
         return row
     if local_row is not None and local_row.state == "failed":  # an open port does not prove that the name works
-        return replace(row, state="skipped", answer="only the gateway was tested")
+        return replace(row, state="skipped", answer=GATEWAY_ONLY)
     problem = _find_problem(check for check in checks if split_target(check.target)[0] == row.host)
     if problem is None:
         return row

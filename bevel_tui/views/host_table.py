@@ -13,21 +13,31 @@ from typing import NamedTuple
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells, place
-from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, find_domain, find_worst_state, is_bad
+from bevel_tui.views.host_rows import (
+    GATEWAY_ONLY,
+    HERE,
+    PENDING,
+    STAGES,
+    HostRow,
+    find_domain,
+    find_worst_state,
+    is_bad,
+)
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, glyph, join_words, plural, style
 from bevel_tui.views.text_width import Canvas, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: cells of the columns; the name and the answer share the rest
-_SIGN, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 3, 7, 18, 28
+_SIGN, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 4, 7, 18, 28
+_SHOWN_AS = {PENDING: "running"}
 #: the checks that `explain_path` lists
 _LINKS = {
     "dns-resolves": "DNS",
     "tcp-connect": "TCP",
     "tls-handshake": "TLS",
     "route-object": "Route",
-    "route-backend": "Service",
+    "route-backend": "Route",
     "protocol": "Answer",
     "ledger-peers": "Peers",
     "ledger-grows": "Blocks",
@@ -47,9 +57,12 @@ def name_origin(origin: str) -> str:
 
 
 def judge_origin(rows: Iterable[HostRow]) -> str:
-    """The state of all names from one origin. An exposure does not count, because the name is reachable."""
-    states = {row.state for row in rows if row.host or row.checks[0].category != "exposure"}
-    return find_worst_state(states)
+    """Whether all names can be reached from one origin. Warnings about exposure or the ledger do not count."""
+    warned = ("exposure", "ledger")
+    return find_worst_state(
+        "ok" if row.problem is not None and row.state == "warning" and row.problem.category in warned else row.state
+        for row in rows
+    )
 
 
 def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
@@ -108,8 +121,9 @@ def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas, *, is_running: boo
 def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
     """The name of an origin after the sign of its state."""
     state = judge_origin(rows)
-    state = "running" if state == PENDING else state
-    return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}", style(state))
+    state = _SHOWN_AS.get(state, state)
+    scope = " (gateways only)" if state == "ok" and any(row.answer == GATEWAY_ONLY for row in rows) else ""
+    return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
@@ -119,7 +133,7 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
         (f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{domains[row.cluster]}"), row)
         for row in rows
     ]
-    stage_titles = " ".join(STAGES) + "  "
+    stage_titles = _choose_gap(canvas).join(STAGES) + "  "
     room = canvas.width - _SIGN - len(stage_titles) - _TIME - 2
     name_width = max(4, min(max((len(label) for label, _ in labelled), default=0), room - _LEAST_ANSWER))
     answer_width = max(1, min(room - name_width, _MOST_ANSWER))
@@ -162,13 +176,14 @@ def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
 
 def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canvas: Canvas) -> Line:
     emphasis = style(row.state) if row.state != "ok" else ""
-    sign = (f" {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
+    sign = (f"  {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
     if not row.host:
         return canvas.fit(
             sign, (row.checks[0].summary if row.checks[0].category != "exposure" else row.answer, emphasis)
         )
+    gap = _choose_gap(canvas)
     stages = [
-        (_sign_stage(state, canvas).center(len(title)) + " ", style(state) or "dim")
+        (_sign_stage(state, canvas).center(len(title)) + gap, style(_SHOWN_AS.get(state, state)) or "dim")
         for title, state in zip(STAGES, row.stages, strict=True)
     ]
     time = "" if row.seconds is None else _format_time(row.seconds)
@@ -176,10 +191,15 @@ def _draw_row(label: str, row: HostRow, name_width: int, answer_width: int, canv
         sign,
         (canvas.column(label, name_width) + "  ", emphasis if is_bad(row.state) else ""),
         *stages,
-        " ",
+        " " * (2 - len(gap)),
         (canvas.column(row.answer, answer_width) if time else row.answer, emphasis),
         (f"{time:>{_TIME}}" if time else "", "dim"),
     )
+
+
+def _choose_gap(canvas: Canvas) -> str:
+    """The space between the columns of the stages."""
+    return "  " if canvas.width > 80 else " "
 
 
 def _sign_stage(state: str, canvas: Canvas) -> str:
@@ -229,6 +249,8 @@ def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
         lines += [*draw_problem(replace(from_check(problem), places=(), evidence=evidence), canvas), ()]
     for check_id, label in _LINKS.items() if origin == HERE and row.host and row.size == 1 else ():
         for check in (check for check in row.checks if check.id == check_id):
+            if check_id == "route-object" and check.status == "ok" and row.stages[-1] == "failed":
+                continue  # the table says that the route has failed, and the next line says why
             sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
             summary = "not checked" if check.status == "skipped" else check.summary
             if check_id == "dns-resolves" and check.status == "ok" and row.addresses:

@@ -13,7 +13,7 @@ from bevel_tui.records import events as ev
 from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen

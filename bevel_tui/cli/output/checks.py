@@ -78,7 +78,7 @@ def print_reachability(paper: TextStream, results: Sequence[CheckResult]) -> Non
         shown.append(problem)
         room -= needed
     for problem in shown:  # the lines that remain go to the evidence, which often holds the reason
-        evidence = []
+        evidence: list[str] = []
         for fact in problem.evidence[:_EVIDENCE]:
             if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room or (problem is shown[0] and not evidence):
                 evidence.append(fact)

@@ -15,7 +15,7 @@ from textual.binding import Binding, BindingType
 from textual.strip import Strip
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.lines import LinesWidget
 from bevel_tui.views import host_table
 from bevel_tui.views.host_rows import HERE, HostRow, fold_rows, is_bad, list_rows_by_origin
@@ -24,7 +24,7 @@ from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas
 
 #: from this width on, the words stand beside a table of `_TABLE_WIDTH` cells
-_SIDE_BY_SIDE, _TABLE_WIDTH = 126, 80
+_SIDE_BY_SIDE, _TABLE_WIDTH = 126, 84
 
 
 class ReachabilityPanel(LinesWidget):

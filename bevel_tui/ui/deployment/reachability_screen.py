@@ -9,7 +9,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.check_screen import CheckScreen
+from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
@@ -64,7 +64,8 @@ class ReachScreen(_SessionScreen):
     heading = "Reachability"
     DEFAULT_CSS = """
     ReachScreen #answer { padding: 0 0 0 1; overflow-y: hidden; background: $background; }
-    ReachScreen ReachabilityPanel { background: $background; }
+    ReachScreen #hosts { margin: 0 1; }
+    ReachScreen.-narrow #hosts { margin: 0; }
     ReachScreen.-tall #answer { margin-top: 1; }
     """
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -86,10 +87,11 @@ class ReachScreen(_SessionScreen):
 
     def body(self) -> ComposeResult:
         yield LinesWidget(id="answer")
-        yield ReachabilityPanel(id="hosts")
+        yield ReachabilityPanel(id="hosts", classes="panel")
 
     def on_mount(self) -> None:
         self.query_one("#answer").can_focus = False
+        self.query_one(ReachabilityPanel).border_title = "Host names"
         self.query_one(ReachabilityPanel).focus()
         self.set_interval(_REDRAW_EVERY, self.redraw)
         self.redraw()
@@ -107,7 +109,7 @@ class ReachScreen(_SessionScreen):
         self._drawn = state
         self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None)
         answer, lines = self.query_one("#answer", LinesWidget), self._draw_answer()
-        answer.styles.height = len(lines) + 1
+        answer.styles.height = len(lines)
         answer.show(lines)
         available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
         if available != self._available:  # drawing the footer is slow

@@ -131,7 +131,7 @@ class DeployScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         yield LinesWidget(id="progress")
-        yield with_help(NetworkMap(marks_first=False), _MAP)
+        yield with_help(NetworkMap(), _MAP)
         with Container(id="panels"):
             yield RunTree(id="tree", classes="panel")
             with Vertical(id="side"):

@@ -1,0 +1,58 @@
+"""The details behind a row of the reachability table: each check with its evidence and the time of each phase."""
+
+from __future__ import annotations
+
+from typing import ClassVar
+
+from textual import events
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import VerticalScroll
+from textual.content import Content
+from textual.screen import ModalScreen
+from textual.widgets import Static
+
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.ui.themes import content_spans
+from bevel_tui.views.checks import about, format_phases
+from bevel_tui.views.host_rows import is_bad
+from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.state_labels import Line, clean, glyph, style
+from bevel_tui.views.text_width import Canvas, wrap
+
+_WIDEST = 110
+
+
+class CheckScreen(ModalScreen[None]):
+    """A dialog with checks, problems first. Esc or a click beside it closes it."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,enter,q", "dismiss", "Close", id="check.close")]
+
+    def __init__(self, *checks: CheckResult, title: str = "") -> None:
+        super().__init__()
+        self.checks = sorted(checks, key=lambda check: {"failed": 0, "warning": 1}.get(check.status, 2))
+        self._title = title or checks[0].target
+
+    def compose(self) -> ComposeResult:
+        width = min(_WIDEST, self.app.size.width - 4)
+        lines = [line for check in self.checks for line in draw_check(check, Canvas(width - 8))]
+        with VerticalScroll(classes="dialog", id="check") as box:
+            box.styles.width = width
+            box.border_title, box.border_subtitle = Content(clean(self._title)), "Esc closes"
+            yield Static(Content("\n").join(Content.assemble(*content_spans(line)) for line in lines))
+
+    def on_click(self, event: events.Click) -> None:
+        """Close the dialog after a click beside it."""
+        if event.widget is self:
+            self.dismiss()
+
+
+def draw_check(check: CheckResult, canvas: Canvas) -> list[Line]:
+    """The result of a check, and below it its id, where it ran, and its times."""
+    if is_bad(check.status):
+        lines = draw_problem(from_check(check), canvas)
+    else:
+        lines = wrap(canvas, (f"{glyph(check.status)} ", style(check.status)), about(check))
+    origin = "" if check.vantage == "here" else f"from a pod in {check.vantage}"
+    facts = canvas.dot.join(filter(None, (check.id, origin, format_phases(check.phases))))
+    return [*lines, *wrap(canvas, (f"  {facts}", "dim")), *([()] if is_bad(check.status) else [])]
