@@ -163,7 +163,7 @@ TABLE: tuple[GateRule, ...] = (
             WayOut(
                 Cost.NOTHING,
                 "If the context is wrong, nothing is lost. Change the kubeconfig, or `context` for cluster {cluster} in the "
-                "preset, to point to the previous cluster, then deploy.",
+                "preset, to point to the previous cluster, then run the command again.",
             ),
         ),
         "Network {network} exists, but context {context} points to {subject}.",
