@@ -281,3 +281,13 @@ def test_voters_that_have_left_still_count():
     network = describe("quorum", ("bank", "east", 4, 0))
     for needed, answer in ((4, "yes"), (5, "no")):
         assert judge(take(replace(network, needed_voters={"validator": needed}), None))[0] == answer
+
+
+@pytest.mark.parametrize(("time", "answer"), [("07:59:40", "unknown"), ("07:57:40", "yes")])
+def test_a_recent_timeout_of_a_client_raises_a_doubt(time, answer):
+    snapshot = take(describe(*TWO), HEALTHY)
+    east, west = snapshot.clusters
+    call = "unary call completed grpc.service=gateway.Gateway grpc.method=Endorse grpc.code=DeadlineExceeded"
+    logs = {"carrier-net/fabric-peernode-peer0-0/peer0": (f"2027-01-15 {time}.081 UTC 00c0 INFO {call}",)}
+    health = judge_health(replace(snapshot, clusters=(east, replace(west, logs=logs))), snapshot.networks[0])
+    assert (health.organizations["maker"].answer, health.organizations["carrier"].answer) == ("yes", answer)

@@ -23,10 +23,19 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 NETWORK_CODES = (PARTITION, ROUNDS, OUTAGE)
 #: what running nodes show when they lack their peers
 _COMPLAINTS = frozenset(
-    {"LEDGER-PEERS", "LEDGER-HEIGHT", "LEDGER-BEHIND", "LEDGER-CHECK", "POD-LOG", "POD-CONNECT", "POD-LIVENESS"}
+    {
+        "LEDGER-PEERS",
+        "LEDGER-HEIGHT",
+        "LEDGER-BEHIND",
+        "LEDGER-CHECK",
+        "POD-LOG",
+        "POD-CONNECT",
+        "POD-LIVENESS",
+        "FAB-TIMEOUT",
+    }
 )
 #: what Kubernetes and the pod's own log say about a program that hangs
-_SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED"})
+_SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED", "FAB-TIMEOUT"})
 #: problems that keep nodes apart, although the network between their clusters works
 _SEPARATING = frozenset(
     {"NET-POLICY", "CLUSTER-DNS", "LEDGER-GENESIS", "CERT-ADDRESS", "CERT-EXPIRED", "CERT-UNKNOWN", "POD-RESOLVE"}

@@ -6,7 +6,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import permutations
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, Verdict, describe_failures, join_names, rank_verdict
+from bevel_tui.diagnosis.health.failed_calls import has_timed_out
+from bevel_tui.diagnosis.health.model import (
+    BrokenLink,
+    Health,
+    Verdict,
+    describe_failures,
+    join_names,
+    name_nodes,
+    rank_verdict,
+)
 from bevel_tui.diagnosis.health.partitions import count_seen, describe_cuts, find_cuts, list_peer_reports
 from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
@@ -78,7 +87,7 @@ def _judge_paths(
     judge = ServiceJudge(snapshot, shape, states, cuts)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
     organizations = {
-        name: _judge_organization(judge, services, entries, links)
+        name: _judge_organization(snapshot, judge, services, entries, links)
         for name, entries in _list_entries(judge, shape).items()
     }
     health = Health("yes", "", states, organizations, links, cuts=cuts)
@@ -118,6 +127,7 @@ def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[Nod
 
 
 def _judge_organization(
+    snapshot: Snapshot,
     judge: ServiceJudge,
     services: Sequence[tuple[Service, Verdict]],
     entries: Sequence[NodeState],
@@ -138,6 +148,8 @@ def _judge_organization(
         verdicts.append(Verdict("no", describe_failures(entries) if is_down else broken[entries[0].node].reason))
     elif not any(state.is_working for state in usable):
         verdicts.append(Verdict("unknown", describe_unasked(usable)))
+    elif timed_out := [state for state in usable if has_timed_out(snapshot, state)]:
+        verdicts.append(Verdict("unknown", f"the last transaction through {name_nodes(timed_out)} has timed out"))
     return min(verdicts, key=rank_verdict, default=YES)
 
 

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.health.failed_calls import is_past_timeout
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN, has_advice, list_placeholders
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
@@ -60,12 +61,14 @@ def select_known_lines(lines: Iterable[str], limit: int = 20) -> tuple[str, ...]
     of a chain, the first and the last line are sufficient."""
     lines = tuple(map(shorten_line, lines))
     progress = [line for line in lines if _FINAL.search(line)]
-    judged = tuple(line for line in lines if _is_known(line))[-limit:]
+    entries = load_table("running_logs")
+    # a busy node logs many successes, which would displace its problems
+    last_ends = {entry.id: number for number, line in enumerate(lines) for entry in entries if entry.is_ended_by(line)}
+    ends = set(last_ends.values())
+    judged = [line for number, line in enumerate(lines) if number in ends or any(e.search(line) for e in entries)][
+        -limit:
+    ]
     return (*dict.fromkeys(progress[:1] + progress[-1:]), *judged)
-
-
-def _is_known(line: str) -> bool:
-    return any(entry.search(line) or entry.is_ended_by(line) for entry in load_table("running_logs"))
 
 
 def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -111,7 +114,12 @@ def _list_lasting_complaints(lines: tuple[str, ...], now: float) -> list[str]:
 def _is_unrelated(snapshot: ClusterSnapshot, line: str) -> bool:
     # gRPC keeps trying to connect, so a lookup that no longer fails has succeeded
     has_recovered = "while dialing" in line and is_ended_warning(line, snapshot.now)
-    return has_recovered or _is_early_lookup(snapshot, line) or is_about_other_namespace(snapshot, line)
+    return (
+        has_recovered
+        or is_past_timeout(line, snapshot.now)
+        or _is_early_lookup(snapshot, line)
+        or is_about_other_namespace(snapshot, line)
+    )
 
 
 def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
