@@ -20,7 +20,7 @@ from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.state import RunView
 from tests.stories import T0, Story
 from tests.ui.contrast import legible
@@ -154,7 +154,7 @@ async def test_every_state_at_every_size(state, size, snapshot):
         snapshot(shown.pilot, f"deploy-{state}")
         if size == (120, 40):
             await legible(shown.pilot)
-        assert not any(lines.too_wide for lines in shown.app.screen.query(LinesWidget) if lines.region.area)
+        assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
 # ---------------------------------------------------------------- the keys
@@ -355,7 +355,7 @@ async def test_reachability_at_every_size(state, size, snapshot):
         snapshot(shown.pilot, f"reach-{state}")
         if size == (80, 24):
             await legible(shown.pilot)
-        assert not any(lines.too_wide for lines in shown.app.screen.query(LinesWidget) if lines.region.area)
+        assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
 async def test_keys_lead_from_the_failure_to_each_origin():

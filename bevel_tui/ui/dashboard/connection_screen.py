@@ -16,7 +16,7 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.endpoint_commands import call, find_loopbacks
 from bevel_tui.views.problems import format_problem, from_error
 from bevel_tui.views.reachability import endpoints
@@ -57,7 +57,7 @@ class ConnectionScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         lines = with_help(
-            LinesWidget(id="endpoints", classes="panel"),
+            Lines(id="endpoints", classes="panel"),
             "Ledger addresses, with an example call for each type.\n\n"
             "Press y to copy the addresses, or s to save the connection profiles, certificates and genesis. The files contain no private keys.",
         )
@@ -78,7 +78,7 @@ class ConnectionScreen(BaseScreen):
 
     def on_lines_resized(self) -> None:
         """Wrap the lines for the width."""
-        box = self.query_one("#endpoints", LinesWidget)
+        box = self.query_one("#endpoints", Lines)
         canvas = Canvas(box.room)
         lines = endpoints(self._endpoints, self._network.platform.type, canvas, self._loopbacks)[1:]
         if self._simulated:

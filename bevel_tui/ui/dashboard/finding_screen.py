@@ -13,7 +13,7 @@ from bevel_tui.ui.dashboard.action_dialog import Retry, offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.findings import finding_lines
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
@@ -37,7 +37,7 @@ class FindingScreen(SourceScreen):
         self.over = False
 
     def body(self) -> ComposeResult:
-        box = LinesWidget(id="finding", classes="panel")
+        box = Lines(id="finding", classes="panel")
         box.border_title = clean(self.finding.code)
         yield with_help(box, "Press a for actions, o for the object, or u for the root cause.")
 
@@ -54,7 +54,7 @@ class FindingScreen(SourceScreen):
         self._show_finding()
 
     def _show_finding(self) -> None:
-        box = self.query_one("#finding", LinesWidget)
+        box = self.query_one("#finding", Lines)
         box.show(finding_lines(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
 
     def on_lines_resized(self) -> None:

@@ -14,7 +14,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.finding_tree import Findings, group_by_cause
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.overview import Overview
 from bevel_tui.views.problems import draw_problem, format_problem, from_error, from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, plural
@@ -33,7 +33,7 @@ class FindingsTab(Vertical):
     def compose(self) -> ComposeResult:
         yield Static(Content("Reading the clusters..."), id="all-well")
         yield with_help(Findings(id="finding-tree"), _HELP)
-        preview = LinesWidget(id="preview", classes="words")
+        preview = Lines(id="preview", classes="words")
         preview.can_focus = False
         yield preview
 
@@ -57,7 +57,7 @@ class FindingsTab(Vertical):
         self._show_selected()
 
     def _show_selected(self) -> None:
-        tree, box, diagnosis = self.query_one(Findings), self.query_one("#preview", LinesWidget), self._source.diagnosis
+        tree, box, diagnosis = self.query_one(Findings), self.query_one("#preview", Lines), self._source.diagnosis
         finding = tree.selected
         if finding is None or tree.cursor_node is None:
             return

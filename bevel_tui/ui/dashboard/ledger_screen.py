@@ -25,7 +25,7 @@ from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.ledger_explorer import (
@@ -325,7 +325,7 @@ class EntryScreen(BaseScreen):
         self._entry, self._network_name, self._simulated = entry, network, simulated
 
     def body(self) -> ComposeResult:
-        box = LinesWidget(id="ledger-entry", classes="panel")
+        box = Lines(id="ledger-entry", classes="panel")
         box.border_title = f"Block {self._entry.number}" if isinstance(self._entry, LedgerBlock) else "Transaction"
         yield with_help(box, "Press y to copy the hash or all details. Press Esc to go back.")
 
@@ -336,7 +336,7 @@ class EntryScreen(BaseScreen):
 
     def on_lines_resized(self) -> None:
         """Wrap the lines for the width."""
-        box = self.query_one("#ledger-entry", LinesWidget)
+        box = self.query_one("#ledger-entry", Lines)
         canvas = Canvas(box.room)
         lines: list[Line] = []
         for label, value in list_details(self._entry):

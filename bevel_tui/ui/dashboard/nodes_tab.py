@@ -15,7 +15,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.views.ledger_explorer import LedgerView
 from bevel_tui.views.network_list import draw_blocks
@@ -53,7 +53,7 @@ class NodesTab(Vertical):
         yield with_help(Table(id="node-table", sortable=True), _HELP)
         with Horizontal(classes="words"):
             for name in ("node", "blocks"):
-                lines = LinesWidget(id=name)
+                lines = Lines(id=name)
                 lines.can_focus = False
                 yield lines
 
@@ -108,7 +108,7 @@ class NodesTab(Vertical):
         self._show_blocks()
 
     def _show_selected(self) -> None:
-        box, row = self.query_one("#node", LinesWidget), self.selected
+        box, row = self.query_one("#node", Lines), self.selected
         canvas, snapshot = Canvas(box.room), self._source.snapshot
         lines = _describe_node(row, canvas) if row is not None else []
         room = box.content_region.height - len(lines) - 2
@@ -139,7 +139,7 @@ class NodesTab(Vertical):
                         self._show_blocks()
 
     def _show_blocks(self) -> None:
-        blocks = self.query_one("#blocks", LinesWidget)
+        blocks = self.query_one("#blocks", Lines)
         blocks.display = bool(self._ledger.blocks or self._ledger.heights) and self.app.size.width >= 100
         blocks.show(draw_blocks(self._ledger, Canvas(blocks.room, blocks.content_region.height)))
 

@@ -22,7 +22,7 @@ from bevel_tui.ui.dashboard.base_screen import SourceScreen, Tab
 from bevel_tui.ui.dashboard.log_box import LogBox
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.yaml_text import yaml_lines
 from bevel_tui.views.objects import ScreenSubject, describe_object, find_containers
@@ -80,10 +80,10 @@ class ObjectScreen(SourceScreen):
     def body(self) -> ComposeResult:
         with TabbedBox(id="below", classes="panel"), ContentSwitcher(id="tabs", initial="yaml"):
             yield with_help(
-                LinesWidget(id="yaml"), "The current state of the object in the cluster. Secret values are hidden."
+                Lines(id="yaml"), "The current state of the object in the cluster. Secret values are hidden."
             )
             yield with_help(
-                LinesWidget(id="events"),
+                Lines(id="events"),
                 "Conditions, containers and events. Clusters keep events for an hour.",
             )
             yield with_help(
@@ -118,7 +118,7 @@ class ObjectScreen(SourceScreen):
         self._show_texts()
 
     def _show_texts(self) -> None:
-        yaml_box, state_box = self.query_one("#yaml", LinesWidget), self.query_one("#events", LinesWidget)
+        yaml_box, state_box = self.query_one("#yaml", Lines), self.query_one("#events", Lines)
         yaml_box.show(yaml_lines(self._yaml, Canvas(yaml_box.room)))
         canvas = Canvas(state_box.room)
         state_box.show([line for spans in self._state for line in wrap(canvas, *spans, hang=10)])

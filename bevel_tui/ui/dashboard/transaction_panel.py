@@ -15,7 +15,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.widgets.dialog import show_error
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.question_dialog import DialogQuestion, QuestionDialog
 from bevel_tui.views import text_width
 from bevel_tui.views.ledger_explorer import count_arrivals, format_json_value
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-class TransactionPanel(LinesWidget):
+class TransactionPanel(Lines):
     """Asks for a call, sends it and shows what happens. It is hidden until the first call."""
 
     DEFAULT_CSS = "TransactionPanel { display: none; }"

@@ -16,7 +16,7 @@ from textual.strip import Strip
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.deployment.check_screen import CheckScreen
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views import host_table
 from bevel_tui.views.host_rows import HERE, HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.state_labels import Line, Span
@@ -27,7 +27,7 @@ from bevel_tui.views.text_width import Canvas
 _SIDE_BY_SIDE, _TABLE_WIDTH = 126, 84
 
 
-class ReachabilityPanel(LinesWidget):
+class ReachabilityPanel(Lines):
     """Shows check results with one row for each host name. It selects the first failure until the user chooses."""
 
     help_text = (

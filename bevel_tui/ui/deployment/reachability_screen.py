@@ -13,7 +13,7 @@ from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import ledger, ordered
 from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
@@ -86,7 +86,7 @@ class ReachScreen(_SessionScreen):
         self._available: tuple[object, ...] = ()
 
     def body(self) -> ComposeResult:
-        yield LinesWidget(id="answer")
+        yield Lines(id="answer")
         yield ReachabilityPanel(id="hosts", classes="panel")
 
     def on_mount(self) -> None:
@@ -108,7 +108,7 @@ class ReachScreen(_SessionScreen):
             return
         self._drawn = state
         self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None)
-        answer, lines = self.query_one("#answer", LinesWidget), self._draw_answer()
+        answer, lines = self.query_one("#answer", Lines), self._draw_answer()
         answer.styles.height = len(lines)
         answer.show(lines)
         available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
@@ -187,16 +187,14 @@ class EndpointsScreen(_SessionScreen):
     BINDINGS: ClassVar[list[BindingType]] = [_COPY]
 
     def body(self) -> ComposeResult:
-        yield with_help(
-            LinesWidget(id="endpoints", classes="panel"), "Press y to copy the addresses or the example calls."
-        )
+        yield with_help(Lines(id="endpoints", classes="panel"), "Press y to copy the addresses or the example calls.")
 
     def on_mount(self) -> None:
         self.query_one("#endpoints").focus()
 
     def on_lines_resized(self) -> None:
         """Wrap the lines for the width."""
-        box, session = self.query_one("#endpoints", LinesWidget), self.session
+        box, session = self.query_one("#endpoints", Lines), self.session
         files = [("preset", session.deployment.preset)] if session.deployment and session.deployment.preset else []
         files += [("report", str(session.report / "report.html"))] if session.report is not None else []
         steps = session.next_steps()

@@ -22,7 +22,7 @@ from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, ask_minutes
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels
@@ -130,14 +130,14 @@ class DeployScreen(BaseScreen):
         return self._run
 
     def body(self) -> ComposeResult:
-        yield LinesWidget(id="progress")
+        yield Lines(id="progress")
         yield with_help(NetworkMap(), _MAP)
         with Container(id="panels"):
             yield RunTree(id="tree", classes="panel")
             with Vertical(id="side"):
-                yield with_help(LinesWidget(id="needs"), _NEEDS)
+                yield with_help(Lines(id="needs"), _NEEDS)
                 yield with_help(
-                    LinesWidget(id="activity"),
+                    Lines(id="activity"),
                     "The steps that run now, then the finished ones. Press s for all steps.",
                 )
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
@@ -202,7 +202,7 @@ class DeployScreen(BaseScreen):
         tree.show_run(view, current_time)
         header = self.header
         header.network, header.simulated = self.session.network, bool(view.simulated)
-        progress = self.query_one("#progress", LinesWidget)
+        progress = self.query_one("#progress", Lines)
         lines = draw_progress(view, current_time, Canvas(max(20, self.app.size.width - 2)))
         progress.styles.height = len(lines)
         progress.show(lines)
@@ -221,7 +221,7 @@ class DeployScreen(BaseScreen):
 
     def _draw_needs(self) -> int:
         """Show what the user must do, or the result. Returns the number of lines that the drawing must leave free."""
-        view, needs = self.session.view, self.query_one("#needs", LinesWidget)
+        view, needs = self.session.view, self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
         repair_keys = self._draw_keys({"retry": "Retry", "tab('logs')": "Logs", "copy": "Copy"})
@@ -278,7 +278,7 @@ class DeployScreen(BaseScreen):
         self.query_one(NetworkMap).show_drawing(describe_run(view), most_lines)
         self.header.crumbs = ()
         self.session.control.watched = None
-        activity = self.query_one("#activity", LinesWidget)
+        activity = self.query_one("#activity", Lines)
         if activity.region.area:
             lines = list_activity(view, self._current_time(), Canvas(activity.room, activity.content_region.height))
             activity.show(lines)

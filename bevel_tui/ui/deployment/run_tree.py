@@ -10,14 +10,14 @@ from textual.geometry import Region, Size
 from textual.message import Message
 from textual.strip import Strip
 
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.deployment.run_outline import OutlineRow, draw, outline, urgent
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
 
-class RunTree(LinesWidget):
+class RunTree(Lines):
     """Shows a `RunView`. Posts `Chosen` when another row is selected."""
 
     help_text = (

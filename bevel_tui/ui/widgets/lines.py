@@ -34,7 +34,7 @@ _CLASSES = {
 }
 
 
-class LinesWidget(ScrollView, can_focus=True):
+class Lines(ScrollView, can_focus=True):
     """Shows lines that were wrapped to its width (`room`). It only scrolls vertically.
 
     With `filtered`, its screen leaves out lines that do not match `pattern`: it gets `Resized` and draws again.

@@ -8,14 +8,14 @@ from textual import events
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.drawing import Drawing, DrawingPart, Picture, draw
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas
 
 
-class NetworkMap(LinesWidget):
+class NetworkMap(Lines):
     """Shows a `Drawing` in at most the given number of lines. With `steady`, it always takes all of them, so that the
     widgets below it stay in place while the drawing grows. `placeholder` stands in for an empty drawing. Without
     `marks_first`, no part is marked until the user selects one.

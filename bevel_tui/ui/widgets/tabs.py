@@ -11,7 +11,7 @@ from textual.content import Content
 from textual.message import Message
 from textual.widget import Widget
 
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 
 #: cells between the corner of the border and the first title
 _START = 3
@@ -52,7 +52,7 @@ class _Tabs(Widget):
             column += cell_len(title) + 1
 
 
-class TabbedLines(LinesWidget, _Tabs):
+class TabbedLines(Lines, _Tabs):
     """Lines with tabs."""
 
 

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.ui.deployment.run_host import RunHost
-    from bevel_tui.ui.widgets.lines import LinesWidget
+    from bevel_tui.ui.widgets.lines import Lines
     from bevel_tui.views.network_list import NetworkSummary
 
 _ADOPTION = (
@@ -167,9 +167,9 @@ class StartScreen(BaseScreen):
 
     def _later(self) -> None:
         """Load what the first paint does not need: the preview, recent presets, and the modules of the next screens."""
-        from bevel_tui.ui.widgets.lines import LinesWidget
+        from bevel_tui.ui.widgets.lines import Lines
 
-        preview = LinesWidget(id="start-preview")
+        preview = Lines(id="start-preview")
         preview.can_focus = False
         self.query_one("#start").mount(preview)
         if self.setup.recent is not None:
@@ -194,7 +194,7 @@ class StartScreen(BaseScreen):
         option, network = self.query_one(OptionList).highlighted_option, self._selected_network
         name = option.id if option is not None else None
         for widget in self.query("#start-preview") if name else ():
-            preview = cast("LinesWidget", widget)
+            preview = cast("Lines", widget)
             canvas = Canvas(max(40, preview.room), preview.content_region.height)
             if network is not None:
                 title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)

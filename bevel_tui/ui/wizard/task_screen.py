@@ -14,7 +14,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, command, wrap
@@ -53,7 +53,7 @@ class TaskScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         yield with_help(
-            LinesWidget(id="task", classes="panel"), "Press y to copy the command that does the same without screens."
+            Lines(id="task", classes="panel"), "Press y to copy the command that does the same without screens."
         )
 
     def on_mount(self) -> None:
@@ -85,7 +85,7 @@ class TaskScreen(BaseScreen):
 
     def on_lines_resized(self) -> None:
         """Wrap the lines for the width."""
-        for box in self.query("#task").results(LinesWidget):
+        for box in self.query("#task").results(Lines):
             canvas = Canvas(box.room)
             lines = [(("The equivalent command", "dim"),), *command(canvas, self._command), ()]
             lines += [line for entry in self._entries for line in wrap(canvas, *entry, hang=4)]

@@ -32,7 +32,7 @@ from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.ui.widgets.lines import LinesWidget
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.deployment.run_panels import problem
@@ -69,7 +69,7 @@ async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> Non
 
 def text(screen: Screen[Any], tab: str) -> str:
     """What a tab of an object says."""
-    return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", LinesWidget)._shown)
+    return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)
 
 
 STATES: dict[str, Callable[[], Snapshot]] = {
