@@ -10,8 +10,8 @@ from textual.content import Content
 from textual.widgets import DataTable, Static
 
 from bevel_tui.diagnosis.health.judge import judge_links
-from bevel_tui.ui.dashboard.check_screen import CheckScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, matrix

@@ -71,11 +71,11 @@ class DescribedOptions(OptionList):
     """
 
     DEFAULT_CSS = """
-    Options > .option-list--option-highlighted {
+    DescribedOptions > .option-list--option-highlighted {
         color: $block-cursor-blurred-foreground;
         background: $block-cursor-blurred-background;
     }
-    Options:focus > .option-list--option-highlighted {
+    DescribedOptions:focus > .option-list--option-highlighted {
         color: $block-cursor-foreground;
         background: $block-cursor-background;
     }

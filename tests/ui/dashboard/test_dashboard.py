@@ -21,7 +21,6 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
-from bevel_tui.ui.dashboard.check_screen import CheckScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label, group_by_cause
@@ -31,6 +30,7 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSu
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
