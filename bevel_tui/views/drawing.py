@@ -187,7 +187,7 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
         spans = [(f"{sign(cluster.state)} ", style(cluster.state))]
         spans.append((canvas.column(cluster.name, name_width), "match" if is_selected else "bold"))
         for title, width in widths.items():
-            text, kind = row.get(title, ("", ""))
+            text, kind = row.get(title, ("n/a", "dim"))
             spans.append((gap + text.ljust(width), kind))
         spans += [(gap + ", ".join(box.name for box in cluster.organizations), "dim")] if has_names else []
         picture.places[DrawingPart(cluster.name)] = (
@@ -210,6 +210,8 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
     row_count = -(-len(clusters) // max(1, (width - margin + gap) // (_NARROWEST + gap)))
     per_row = -(-len(clusters) // row_count)
     box_width = min(width if drawing.fills_width else _WIDEST, (width - margin - gap * (per_row - 1)) // per_row)
+    if drawing.topics and per_row > 1:  # the last box ends where the frames below it end
+        gap = (width - per_row * box_width) // (per_row - 1)
     left = max(0, (width - margin - per_row * box_width - gap * (per_row - 1)) // 2)
     rows = [clusters[start : start + per_row] for start in range(0, len(clusters), per_row)]
 

@@ -14,6 +14,8 @@ from bevel_tui.views.state_labels import Line, Span, clean
 #: a word of a shell command; it may contain quoted spaces
 _WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 
+_OPTION = re.compile(r"--?[\w-]+")
+
 
 @dataclass(frozen=True, slots=True)
 class Canvas:
@@ -98,7 +100,14 @@ def measure(spans: Iterable[Span]) -> int:
 
 def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
     """A shell command. Long commands continue after a backslash, so that they can be pasted."""
-    shell_words, lines, line = _WORD.findall(clean(text)), [], ""
+    shell_words: list[str] = []
+    for part in _WORD.findall(clean(text)):  # an option stays with its value, if one line holds both
+        is_value = shell_words and _OPTION.fullmatch(shell_words[-1]) and not part.startswith("-")
+        if is_value and indent + len(shell_words[-1]) + len(part) + 5 <= canvas.width:
+            shell_words[-1] += f" {part}"
+        else:
+            shell_words.append(part)
+    lines, line = [], ""
     for word_ in shell_words:
         longer = f"{line} {word_}" if line else word_
         if line and indent + len(longer) + 2 > canvas.width:

@@ -300,7 +300,7 @@ async def test_a_terminal_that_grows_and_shrinks_shows_all_of_it():
             lines = shown.text.splitlines()
             assert len(lines) <= size[1]
             assert "Set platform.version to a tag" in shown.text
-            assert "Commands" in lines[-1]
+            assert "Quit" in lines[-1]
             for widget in shown.app.screen.query(".panel"):
                 if widget.region.area:
                     assert widget.region in shown.app.screen.region, (size, widget.id)

@@ -274,13 +274,23 @@ def _locate_failure(
     return "inside"
 
 
+def _describe_troubles(wrong: Sequence[PodFailure]) -> str:
+    """The first trouble. Closed ports of one address are all named, because a firewall rule needs them."""
+    kind, _, target = wrong[0].key.partition(" ")
+    words, told = wrong[0].words, 1
+    if kind == "tcp":
+        address = target.rpartition(":")[0]
+        ports = [int(t.key.rpartition(":")[2]) for t in wrong if t.key.startswith(f"tcp {address}:")]
+        label = "port" if len(ports) == 1 else "ports"
+        words = f"{words.rpartition(': ')[2]} at {address}, {label} {', '.join(map(str, sorted(ports)))}"
+        told = len(ports)
+    return words + (f", and {len(wrong) - told} more" if len(wrong) > told else "")
+
+
 def _describe_failure(
     pattern: Pattern, cluster: str, to: str, wrong: Sequence[PodFailure], sharing: Sequence[str]
 ) -> str:
-    kind, _, address = wrong[0].key.partition(" ")
-    # a port is closed for all names behind it, so the name of the first one would mislead
-    first = f"{wrong[0].words.rpartition(': ')[2]} at {address}" if kind == "tcp" else wrong[0].words
-    first += f", and {len(wrong) - 1} more" if len(wrong) > 1 else ""
+    first = _describe_troubles(wrong)
     if pattern == "everywhere":
         return f"neither pods in {cluster} nor this machine can reach {to}: {first}"
     if pattern == "hairpin":

@@ -92,7 +92,7 @@ def _describe_topic(view: RunView, cluster: ClusterView, title: str, steps: Sequ
     if title == GATEWAY:
         is_waiting = any(step.kind == "address" and step.state == "running" for step in steps)
         note = "waits for an address" if is_waiting else "installing" if state == "running" else ""
-        return Phase(title, state, note or " ".join(cluster.addresses))
+        return Phase(title, state, ", ".join(filter(None, (" ".join(cluster.addresses), note))))
     if title == DNS:
         if state == "running" and any(domain.waiting and domain.ready is None for domain in cluster.domains.values()):
             return Phase(title, "warning", "needs records")

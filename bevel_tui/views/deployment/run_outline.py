@@ -12,7 +12,7 @@ from typing import Literal
 
 from bevel_tui.views.deployment.run_progress import count_steps, name_state
 from bevel_tui.views.deployment.run_topics import assign_topics, name_place, name_step
-from bevel_tui.views.run_parts import BAD, ClusterView, OrganizationView, ResourceView, StepView
+from bevel_tui.views.run_parts import BAD, DONE, ClusterView, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, glyph, style, word
 from bevel_tui.views.text_filter import is_match
@@ -129,10 +129,9 @@ def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
 def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     """A frame with the steps that run or have failed, and then with those that come next. Empty if nothing fits."""
     topics = assign_topics(view)
-    # checks begin early and wait for the nodes, which is no news
-    steps = [step for step in view.steps.values() if step.kind != "check" or view.clusters[step.cluster].checks]
+    steps = list(view.steps.values())
     current = [step for step in steps if step.state == "running" or step.state in BAD]
-    current.sort(key=lambda step: (step.state not in BAD, step.cluster))
+    current.sort(key=lambda step: (step.state not in BAD, step.kind == "check", step.cluster))
     coming = [step for step in steps if step.state in ("planned", "skipped") and step.kind != "namespace"]
     coming = [step for step in coming if topics[step.id].is_counted]
     steps = [*current, *coming][: max(0, canvas.height - 3)]
@@ -147,6 +146,10 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
         state = "warning" if step.state == "running" and step.findings else step.state.replace("skipped", "planned")
         # the cause of a problem appears once, above this table
         detail = {"running": _describe_wait(step), "warning": "has a problem"}.get(state, name_state(step))
+        if state == "planned":
+            needs = (view.steps[name] for name in step.needs if name in view.steps)
+            detail = next((name_place(need) for need in needs if need.state not in DONE), "its turn")
+        detail = _cut_middle(detail, inner.width - cluster_width - name_width - 13, canvas)
         place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(names[step.id], name_width)}"
         lines.append(
             inner.fit(
@@ -161,10 +164,20 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
 
 
 def _describe_wait(step: StepView) -> str:
-    if step.kind == "check" or not step.waiting_for:
+    if not step.waiting_for:
         return ""
+    if step.kind == "check":
+        return "the nodes to start"
     first, *others = step.waiting_for
-    return first.removesuffix(": running") + (f" +{len(others)}" if others else "")
+    return first.removesuffix(": running") + (f" and {len(others)} more" if others else "")
+
+
+def _cut_middle(text: str, width: int, canvas: Canvas) -> str:
+    """Names of objects differ at their ends, so a text that is too long loses its middle."""
+    if len(text) <= width or width < 12:
+        return text
+    start = width // 4
+    return f"{text[:start]}{'…' if canvas.unicode else '~'}{text[start + 1 - width :]}"
 
 
 def _state_of(steps: list[StepView]) -> str:
