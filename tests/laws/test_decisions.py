@@ -271,10 +271,11 @@ def test_no_command_changes_an_unrecorded_cluster(ledger, command, mix_up, site,
 def test_a_cluster_returns_from_an_older_backup():
     world, network = deploy_in_turn(("besu",)), make_network("besu")
     world.objects["backup"] = dict(world.objects["west"])
-    world.ways["east"] = "new-east"
-    world.restore(network, "east", "east")
+    for site in SITES:
+        world.ways[site] = f"second-{site}"
+        world.restore(network, site, site)
     assert world.deploy(network).error is None
-    world.ways["west"] = "new-west"
+    world.ways["west"] = "third-west"
     world.restore(network, "backup", "west")
     assert world.propose(network).error is None
 
