@@ -9,6 +9,7 @@ from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.ethereum import names as ethereum
 from bevel_tui.platforms.ethereum import rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
@@ -117,6 +118,8 @@ def check_genesis(network: Network) -> Iterator[PresetProblem]:
     forks = versions.list_forks(version, besu.consensus)
     if besu.evm_version not in forks and (is_known or besu.consensus == "clique"):
         message = f"Besu {besu.version} with {besu.consensus} has no fork after {forks[-1]}"
+        if besu.consensus != "clique" and besu.transaction_manager != "tessera":
+            message += f". Use platform.version {read_current('besu')}; a running network must be upgraded first"
         yield error("fork-unsupported", ("platform", "evm_version"), message)
     elif is_known and (corrected := versions.find_fork_correction(version, besu.evm_version)):
         message = f"Besu {besu.version} cannot run {besu.evm_version}; use {format_version(corrected)} or later"
