@@ -44,7 +44,9 @@ _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
     help="Send a zero-value transaction in one cluster and read it back in all other clusters.",
 )
 @click.option(
-    "--fail-on-exposure", is_flag=True, help="Fail, instead of giving a warning, if the network is open to strangers."
+    "--fail-on-exposure",
+    is_flag=True,
+    help="Fail, instead of giving a warning, if administration APIs or passwords are exposed.",
 )
 @click.option("--watch", is_flag=True, help="Repeat the checks until you press Ctrl+C, and print any changes.")
 @click.option(

@@ -46,9 +46,9 @@ def command(
     output: str,
     color: str,
 ) -> None:
-    """Close a network that bevel-tui 0.1 or 0.2 deployed to strangers.
+    """Secure a network that bevel-tui 0.1 or 0.2 deployed with insecure defaults.
 
-    Passwords become random, and the gateways stop publishing administration. Nodes restart one at a time. If you
+    bevel-tui generates new passwords, and stops exposing administration APIs. Nodes restart one at a time. If you
     specify a file, the command also deploys its changes, and shows their effects. If it is interrupted, run it again.
 
     \b

@@ -45,7 +45,7 @@ _request = options.options(
     click.argument("arguments", metavar="[ARGUMENT]...", nargs=-1),
     options.preset,
     click.option(
-        "--organization", default="", metavar="ORG", help="The organization that acts. Default: your first one."
+        "--organization", default="", metavar="ORG", help="The organization to act as. Default: your first one."
     ),
     click.option("--channel", default="", metavar="NAME", help="The channel (for ledgers that use channels)."),
     click.option(
@@ -265,7 +265,7 @@ def _confirm_run(network: Network, source: ContractSource, given: dict[str, Any]
     if not (given["yes"] or source.arguments):
         effects = asyncio.run(api.preview(wanted, _make_run_options(given))).effects
         if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
-            remedy = f"{repeated}. To make the call, repeat its arguments or add --yes."
+            remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
             confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
     with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
         deployed = contracts.add_contract(deployed, source) or deployed

@@ -149,7 +149,7 @@ def build_screen(
         network = source.network(name)
         deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
         if deployed is None:
-            return ["No cluster that responds stores the preset, so the run would change nothing."]
+            return ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
         return list_effect_lines(await api.preview(deployed, RunOptions(kubeconfig=kubeconfig, journal=False)))
 
     def watch(network: Network) -> DashboardScreen:

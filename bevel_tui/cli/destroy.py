@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 @options.color
 @click.pass_context
 def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
-    """Remove a network from its clusters. Without --purge-data, it is only stopped: `deploy` resumes it with its ledger.
+    """Uninstall a network's nodes. Without --purge-data, its volumes and keys are kept, and `deploy` resumes it.
 
     \b
     Examples:

@@ -194,7 +194,7 @@ def _show_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, output: str, color
 
 def _describe_limits(snapshot: Snapshot) -> str:
     """What may be wrong although there is no finding."""
-    limits = ["the settings inside programs and cloud accounts", "custom resources of other programs"]
+    limits = ["application settings and cloud accounts", "custom resources of other programs"]
     if not snapshot.networks:
         limits.insert(0, "addresses and ledgers (no network was found)")
     else:

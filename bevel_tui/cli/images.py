@@ -62,7 +62,7 @@ def command(
         click.echo("\n".join(_write_script(_COPY[output], images, needed_charts)))
     if network.defaults is None:
         click.echo(
-            f"note: this list is for a new network. For a running one, state its `platform.version` and `defaults` "
+            f"note: this list is for a new network. For a running one, set its `platform.version` and `defaults` "
             f"({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it).",
             err=True,
         )

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 )
 @options.kubeconfig
 def command(preset: str | None, own: tuple[str, ...], file: Path | None, kubeconfig: str | None) -> None:
-    """Serve read-only, masked evidence to your own assistant, with the Model Context Protocol.
+    """Give your AI assistant read-only diagnostics over the Model Context Protocol. Secrets are masked.
 
     The assistant's client starts this command and talks to it on standard input and output. bevel-tui sends nothing to a
     model and changes nothing. Without a preset, the tools read all networks in your contexts.

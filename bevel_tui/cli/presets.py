@@ -36,11 +36,11 @@ def command(ctx: click.Context, /) -> None:
     "contexts",
     metavar="CONTEXT",
     multiple=True,
-    help="Print the network in this context, even if a shipped preset has its name.",
+    help="Print the preset that is deployed in this context, even if a shipped preset has the same name.",
 )
 @options.kubeconfig
 def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) -> None:
-    """Print a shipped preset, or the preset of a deployed network. Without NAME, print that of the only network.
+    """Print a shipped preset, or the preset of a deployed network. You can omit NAME if only one network is deployed.
 
     \b
     Examples:
@@ -75,7 +75,7 @@ def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfi
             remedy=f"Shipped presets: {', '.join(shipped.names())}.",
         ) from None
     if deployed.found.state == "unrecorded":
-        click.echo("note: The clusters store only the first preset of this network.", err=True)
+        click.echo("note: The clusters store only the preset of this network's first deployment.", err=True)
     if unfinished := describe_unfinished(deployed):
         click.echo(f"note: {unfinished}", err=True)
         return f"{dump(deployed.network)}# {unfinished}\n"

@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     "new_keys",
     metavar="[ORGANIZATION/]USER",
     multiple=True,
-    help="Only replace this user's keys, and revoke all its certificates. Repeatable.",
+    help="Replace this user's keys and revoke its certificates. Renew nothing else. Repeatable.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would be renewed without making changes.")
 @options.kubeconfig

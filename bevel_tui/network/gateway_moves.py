@@ -30,8 +30,8 @@ def list_gateway_effects(past: Past, wanted: Network) -> Iterator[Effect]:
         yield Effect(*change, "never", "", reason, "gateway-stays", wanted.name)
         return
     reason = (
-        f"both gateways run until {GATEWAYS[wanted.gateway.type].title} answers and the DNS records lead to it; "
-        f"then the network leaves {GATEWAYS[former.gateway.type].title}, and the ledger may pause while all connect again"
+        f"both gateways run until {GATEWAYS[wanted.gateway.type].title} answers and the DNS records point to it; "
+        f"then the network stops using {GATEWAYS[former.gateway.type].title}, and the ledger may pause while the nodes reconnect"
     )
     yield Effect(*change, "warning", "", reason, "gateway-moves", wanted.name)
 
@@ -43,7 +43,5 @@ def _find_obstacle(wanted: Network) -> str | None:
         if wanted.has_address_names(cluster):
             return f"the host names of cluster {cluster.name} contain the address of its gateway, and the ledger has stored them"
         if wanted.dns_mode(cluster) == "skip":
-            return (
-                f"with the DNS mode skip, nothing tells when the names of cluster {cluster.name} have moved; use manual"
-            )
+            return f"with the DNS mode skip, bevel-tui cannot tell when the DNS records of cluster {cluster.name} have changed; use manual"
     return None

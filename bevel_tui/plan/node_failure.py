@@ -16,7 +16,7 @@ from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep
 
-SPREAD = Correction("spread", "Pods that stand in for each other can share a Kubernetes node, and fail together.")
+SPREAD = Correction("spread", "Redundant pods can share a Kubernetes node, and fail together.")
 SECOND_SERVER = Correction("second-chaincode-server", "A chaincode stops with the Kubernetes node of its only server.")
 
 #: the label with the release of a chaincode server, whose pods stand in only for each other

@@ -100,7 +100,7 @@ def _compare_plans(
         elif undone.keys() == steps.keys():
             applying = {step.organization for step in reached if not _ignores(undone[step.id], step)}
             if keeping := _list_organizations(step for step in reached if step.organization not in applying):
-                reason = f"the running releases of {keeping} keep their values; only new ones get this one"
+                reason = f"the running releases of {keeping} keep their values; only new releases get the new value"
                 yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
@@ -176,7 +176,7 @@ def _keep_ports(past: Past, wanted: Network, change: ChangedField) -> str | None
 
 def _keep_token(past: Past, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
-        return "the former token stays valid until you delete its Secret and deploy again (docs/besu.md)"
+        return "the previous token stays valid until you delete its Secret and deploy again (docs/besu.md)"
     return None
 
 

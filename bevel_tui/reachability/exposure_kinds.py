@@ -28,7 +28,7 @@ EXPOSURE_KINDS = (
         _FAILING,
         failures=(
             Failure("exposure-known-password", "A password follows from a name, or is that of Bevel's samples."),
-            Failure("exposure-plain-password", "A password stands in a ConfigMap or in a pod's specification."),
+            Failure("exposure-plain-password", "A password is stored in a ConfigMap or in a pod's specification."),
             Failure("exposure-admin-port", "A route leads to an interface that only administrators need."),
             Failure(
                 "exposure-secrets-token", "A node has a token with which it can read all Secrets of the namespace."

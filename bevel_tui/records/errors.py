@@ -138,10 +138,10 @@ REMEDY: dict[Code, str] = {
         "Install Helm (4, or 3.14 or later). Alternatively, if a wheel is available for your platform, run `pip "
         "install helm-python-sdk==0.2.2`."
     ),
-    Code.NOT_ADMITTED: "Apply the remedy of each refusal, then run the same command again.",
+    Code.NOT_ADMITTED: "Fix each of the listed problems, then run the same command again.",
     Code.FIXED_FIELD: "Restore the old value, or delete the object with --cascade=orphan and deploy again.",
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
-    Code.BUILD_FAILED: "The clusters are unchanged. Correct the cause in the builder's output, then run the same command again.",
+    Code.BUILD_FAILED: "The clusters are unchanged. Fix the error that the build output shows, then run the same command again.",
     Code.CONTRACT_REFUSED: "The ledger's data is unchanged. Check the arguments, and whether the sender may call the function.",
     Code.LEDGER_UNREACHABLE: "To find out why the node does not respond, run `bevel-tui check`.",
     Code.TIMEOUT: "Run the same command again to continue, or increase --timeout.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 #: commands by heading, with their descriptions; `bevel_tui.cli.<command>` declares each
 SECTIONS = {
     "Start": {
-        "demo": "Deploy, break and heal a simulated network. It needs nothing.",
+        "demo": "Deploy, break and repair a simulated network. Needs no cluster.",
         "setup": "Open the wizard to create a preset and deploy a network.",
         "adopt": "Write a preset for a network deployed with Bevel, Flux or Helm.",
         "presets": "List the shipped presets, or print one.",
@@ -15,13 +15,13 @@ SECTIONS = {
         "doctor": "Check whether this machine is ready to deploy.",
     },
     "Change": {
-        "deploy": "Deploy the network of --preset FILE, or apply its changes.",
+        "deploy": "Deploy the network in --preset FILE, or apply changes to it.",
         "plan": "Show what a deployment would do, or what it would change now.",
-        "close": "Close a network of an earlier version to strangers.",
+        "close": "Secure a network that bevel-tui 0.1 or 0.2 deployed.",
         "renew": "Renew a network's certificates, one node at a time.",
         "backup": "Create an encrypted backup of keys, genesis and certificates.",
         "restore": "Restore a backup to a cluster that has lost its keys.",
-        "destroy": "Remove a network from its clusters.",
+        "destroy": "Stop a network, or delete it with --purge-data.",
     },
     "Inspect": {
         "status": "Show the state of clusters, organizations, pods and releases.",
@@ -31,7 +31,7 @@ SECTIONS = {
         "diagnose": "Find problems in all clusters and show causes and remedies.",
         "certificates": "List certificates by expiry date.",
         "dashboard": "Watch and repair a network in a full-screen dashboard.",
-        "mcp": "Serve read-only evidence to your own assistant.",
+        "mcp": "Give your AI assistant read-only access to diagnostics (MCP).",
         "bundle": "Write a support archive with secrets masked.",
         "report": "Show a run report as Markdown, HTML or JSON.",
     },

@@ -49,7 +49,7 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
             Code.USAGE,
             f"There are {len(networks)} networks: {', '.join(network.name for network in networks)}.",
             details=tuple(f"{each.name} ({each.state}) in context {', '.join(each.contexts)}" for each in networks),
-            remedy=f"Add the context of one, such as: --context {quoted(networks[0].contexts[0])}"
+            remedy=f"Select one by its context, for example: --context {quoted(networks[0].contexts[0])}"
             if has_one_name
             else f"Name one of them, such as: --preset {networks[0].name}",
         )
@@ -108,9 +108,9 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
     if lacking or is_running:
         raise BevelError(
             Code.USAGE,
-            f"The clusters store only the first preset of network {network.name}, which may differ from the last one.",
+            f"The clusters store only the first preset of network {network.name}, which may differ from the one that was deployed last.",
             details=tuple(f"it lacks organization {name}" for name in sorted(lacking)),
-            remedy=f"Specify your preset file. To begin one with the first preset: {write_show_command(found)} > FILE",
+            remedy=f"Specify your preset file. To start from the first deployment's preset: {write_show_command(found)} > FILE",
         )
 
 
@@ -143,7 +143,11 @@ def describe_unfinished(deployed: DeployedNetwork) -> str:
         for change in list_changed_fields(completed, network)
         if not change.key.endswith((".context", ".kubeconfig", ".managed"))
     ]
-    return f"{sentence} Since the last complete one, it changes: {', '.join(changes)}." if changes else sentence
+    return (
+        f"{sentence} Compared with the last complete deployment, it changes: {', '.join(changes)}."
+        if changes
+        else sentence
+    )
 
 
 def write_show_command(found: FoundNetwork) -> str:

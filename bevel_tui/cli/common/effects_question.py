@@ -25,7 +25,7 @@ async def confirm_effects(
 
     if sys.stdin.isatty() and sys.stderr.isatty():
         paper = TextStream(sys.stderr)
-        paper.line(f"Comparing network {network.name} with what runs...")
+        paper.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
         for line in list_effect_lines(preview):
             paper.line(f"  {line}")
@@ -54,7 +54,7 @@ def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
         errors.show(refusal, is_warning=True)
     _refuse_destructive(changes)
     if codes := ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle)):
-        raise BevelError(Code.NOT_ADMITTED, f"The clusters would refuse a part of this deployment ({codes}).")
+        raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject a part of this deployment ({codes}).")
     return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
 
 

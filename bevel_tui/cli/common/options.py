@@ -174,7 +174,7 @@ allow = click.option(
     metavar="NAME",
     multiple=True,
     help=(
-        "Consent to a refused change, by the name that the refusal gives: an organization, `genesis`, `version`... Repeatable."
+        "Allow a destructive change. The error message gives NAME, such as an organization, `genesis` or `version`. Repeatable."
     ),
 )
 forget = click.option(
@@ -187,7 +187,7 @@ forget = click.option(
     ),
 )
 corrections = click.option(
-    "--corrections", is_flag=True, help="Also apply the corrections that this version has for a running network."
+    "--corrections", is_flag=True, help="Also apply this version's fixes (corrections) to a running network."
 )
 timeout = click.option(
     "--timeout",
@@ -214,7 +214,7 @@ deployment = options(
     click.option(
         "--local",
         is_flag=True,
-        help="Create or start kind clusters on this machine, and deploy to them without a question.",
+        help="Create or start kind clusters on this machine, and deploy to them without a prompt.",
     ),
     kubeconfig,
     charts,
@@ -283,7 +283,9 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
         if ctx.info_name == "deploy" and (unfinished := deployed_network.describe_unfinished(deployed)):
             _write_note(unfinished)
     if deployed.found.state == "unrecorded":
-        _write_note("The clusters store only its first preset. If you have changed that since, specify your file.")
+        _write_note(
+            "The clusters store only the preset of its first deployment. If you have changed it since, specify your file."
+        )
 
 
 def _may_use_local(name: str) -> bool:
@@ -431,7 +433,7 @@ def load_deployed(preset: str | None, own: Iterable[str] = (), *, decide: bool =
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
     if deployed is not None and has_edits(network, deployed):
-        _write_note(f"{preset} differs from what is deployed, and this command uses what is deployed.")
+        _write_note(f"{preset} differs from the deployed preset. This command uses the deployed one.")
         _write_note("To see the difference: bevel-tui plan --preset FILE --diff")
     network = deployed or network
     if decide and (network.has_undecided_domains or (deployed is None and has_example_domains(network))):

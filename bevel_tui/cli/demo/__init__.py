@@ -40,7 +40,7 @@ PROBE = 5.0
 def command(ctx: click.Context, /) -> None:
     """Walk through the wizard, deploy to two simulated clusters, find the cause of a fault, and see the network recover.
 
-    The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints lines.
+    The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints plain text.
 
     \b
     Examples:

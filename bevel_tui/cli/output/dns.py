@@ -76,7 +76,7 @@ def print_changes(states: Sequence[DomainState], form: Form, provider: str | Non
     """Print the changes of all domains as one text for files and shells, and remarks on stderr. Raises BevelError(USAGE)."""
     changes = [change for state in states for change in state.changes]
     if form in SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
-        message = f"The format {form} holds one zone, but the records are in {len(zones)} zones."
+        message = f"The format {form} supports only one zone, but the records are in {len(zones)} zones."
         raise BevelError(Code.USAGE, message, remedy=_advise_zones(states))
     remarks = [f"{state.domain}: {state.problem or 'nothing to create'}" for state in states if not state.changes]
     if form == "external-dns":

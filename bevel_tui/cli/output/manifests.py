@@ -50,7 +50,7 @@ async def print_manifests(network: Network, name: str, options: RunOptions, *, a
     _write_note("note: secrets are masked, and values from clusters are `unknown` or empty. Do not apply this output.")
     if network.defaults is None:
         _write_note(
-            "note: these are the manifests of a new network. For a running one, state its `platform.version` and "
+            "note: these are the manifests of a new network. For a running one, set its `platform.version` and "
             f"`defaults` ({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it)."
         )
 

@@ -64,7 +64,7 @@ def write(
     """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(finished))
     if addresses.entries and any(step.kind == "cluster" for step in view.steps.values()):
-        addresses.entries.insert(0, "only the clusters resolve these names; `contract` uses local ports")
+        addresses.entries.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
     changes, warnings = _Section("Changed", _list_changes(view)), _Section("Warnings", _list_warnings(view))
     sections = [
         _Section("Sandbox", _describe_simulation(view)),

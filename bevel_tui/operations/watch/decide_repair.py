@@ -78,7 +78,7 @@ def _decide_rollback(action: Action, running: Running) -> RepairProposal:
 
 def _require_same_object(action: Action, obj: Object, name: str) -> None:
     if action.uid is not None and get_metadata(obj).get("uid") != action.uid:
-        raise ProblemError(Problem(f"{name} is no longer the one that you saw. Nothing was changed."))
+        raise ProblemError(Problem(f"{name} has been replaced since you selected it. Nothing was changed."))
 
 
 def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Iterable[Object]) -> Effect:

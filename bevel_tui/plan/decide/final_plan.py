@@ -40,7 +40,7 @@ from bevel_tui.records.steps import (
 )
 
 _NEW_LEDGER = "the ledger starts again from its genesis"
-_ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, the ledger would stay, and change this rule while it runs"
+_ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
 
 
 def plan_command(preset: Network, running: Running, command: Command) -> Proposal:

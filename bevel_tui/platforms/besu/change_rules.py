@@ -43,7 +43,7 @@ def bound(past: Past, organization: str) -> str | None:
 def _find_allowlist_change(past: Past, wanted: Network) -> Iterator[Effect]:
     had_list = any(read_settings(network).node_allowlist for network in (past.deployed, past.applied))
     if had_list and not read_settings(wanted).node_allowlist:
-        sentence = "the allowlist ends: every node that reaches a gateway can connect and read the ledger"
+        sentence = "the allowlist is turned off: every node that reaches a gateway can connect and read the ledger"
         yield make_effect("allowlist-ends", wanted.name, sentence, "warning")
     elif read_settings(wanted).node_allowlist and not read_settings(past.deployed).node_allowlist:
         yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset lose their connections")
@@ -62,8 +62,8 @@ def _describe_accounts(besu: Besu) -> str:
 def _find_stopped_leavers(past: Past) -> Iterator[Effect]:
     if names := ", ".join(read_history(past).stopped_leavers):
         sentence = (
-            f"the ledger cannot vote out validators that do not run, and would count them as failed for good: {names}. "
-            "First deploy the former preset, which starts them, and then this one"
+            f"the ledger cannot vote out validators that are not running, and would count them as failed permanently: {names}. "
+            "First deploy the previous preset, which starts them, and then this one"
         )
         yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
 

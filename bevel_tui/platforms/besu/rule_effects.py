@@ -68,23 +68,23 @@ def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules
         return _ADOPTED
     if others := [organization.name for organization in wanted.organizations if not organization.managed]:
         return (
-            f"all nodes must get the change before one point in time, and this run cannot confirm that for {', '.join(others)}. "
+            f"all nodes must receive the change before it takes effect, and this run cannot confirm that for {', '.join(others)}. "
             "A node without it would leave the chain. One operator must deploy it with access to all clusters"
         )
     # only the clusters tell whether an incomplete run has got its change confirmed
     last = ledger.changes[-1] if ledger.changes and ledger.observed_at else None
     if last is not None and (last.state == "proposed" or (last.state == "confirmed" and last.block)):
-        return "the previous change of the rules has not ended; to keep the ledger, first deploy its preset again"
+        return "the previous change of the rules has not finished; to keep the ledger, first deploy its preset again"
     if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
         return "a fork cannot be undone"
     if besu.consensus == "clique":
         return "bevel-tui changes the rules of a running chain only with QBFT and IBFT 2.0"
     if besu.transaction_manager == "tessera" and new.evm_version != old.evm_version:
-        return "private transactions with Tessera were not tried with later forks"
+        return "private transactions with Tessera have not been tested with later forks"
     if new.evm_version == FORKS[0] and ledger.observed_at and ledger.newest_block is None:
         return (
-            "the change needs the number of the newest block, and no running node has told it. To keep the ledger, deploy "
-            "when `bevel-tui status` shows new blocks; you need the right pods/portforward"
+            "the change needs the number of the newest block, but no running node reported it. To keep the ledger, deploy "
+            "when `bevel-tui status` shows new blocks; you need permission for pods/portforward"
         )
     for network in (past.deployed, wanted):
         if not _can_run(versions.read_version(network), besu.consensus, old, new):
@@ -113,7 +113,7 @@ def _find_unfit_version(past: Past, wanted: Network) -> Iterator[Effect]:
         return
     rules = [ChainRules.of(versions.read_settings(past.founding)), *(change.rules for change in changes)]
     if not all(_can_run(version, new.consensus, earlier, later) for earlier, later in pairwise(rules)):
-        reason = "this version cannot follow the changes of the rules that the chain has made"
+        reason = "this version does not support the rule changes that the chain has already made"
         yield Effect("platform.version", old.version, new.version, "never", "", reason)
 
 
@@ -126,12 +126,12 @@ def _list_gas_effects(past: Past, wanted: Network) -> Iterator[Effect]:
         return
     if not versions.has_change(versions.read_version(wanted), "proportional_gas_limit"):
         needed = format_version(read_since("besu", "proportional_gas_limit"))
-        reason = f"Besu {besu.version} hardly moves the gas limit. To keep the ledger, use platform.version {needed} or later"
+        reason = f"Besu {besu.version} changes the gas limit too slowly. To keep the ledger, use platform.version {needed} or later"
         yield _make_effect("gas_limit", old, besu.gas_limit, "found", reason)
         return
     blocks = math.ceil(abs(math.log((besu.gas_limit or HIGHEST_GAS_LIMIT) / (old or HIGHEST_GAS_LIMIT))) / _GAS_STEP)
     reason = (
-        f"each block moves the limit by 1/1024, so it arrives after about {blocks:,} blocks, "
+        f"each block moves the limit by 1/1024, so the new limit is reached after about {blocks:,} blocks, "
         f"or {_format_duration(blocks * idle_period(besu))} on an idle chain"
     )
     if not all(organization.managed for organization in wanted.organizations):

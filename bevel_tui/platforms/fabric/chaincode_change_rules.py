@@ -56,7 +56,7 @@ def _check_sequence(chaincode: Chaincode, committed: Definition, last: Definitio
             f"the version, policy, collections or initialization of {name} changed, which needs sequence {sequence + 1}"
         )
     elif chaincode.sequence == sequence and committed.init and committed.init != chaincode.init:
-        reason = f"{name} is initialized already; another first call needs sequence {sequence + 1} and a new version"
+        reason = f"{name} is already initialized; to call its init function again, you need sequence {sequence + 1} and a new version"
     else:
         return
     yield _make_risk(chaincode, path, sequence, chaincode.sequence, reason)

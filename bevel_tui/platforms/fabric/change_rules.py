@@ -60,9 +60,11 @@ def _check_msp_ids(past: Past, facts: ChannelHistory, wanted: Network) -> Iterat
         name, path = organization.name, f"organizations[{index}].fabric.msp_id"
         former, msp = find_msp_id(former_ids, name), find_msp_id(ids, name)
         if name in with_keys and former != msp and organization.state == "new":
-            yield Effect(path, former, msp, "found", GENESIS, f"the channels and their blocks know {name} by this id")
+            yield Effect(
+                path, former, msp, "found", GENESIS, f"the channels and their blocks identify {name} by this id"
+            )
         elif owners.get(msp, name) != name:
-            yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks know {owners[msp]} by this id")
+            yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks identify {owners[msp]} by this id")
 
 
 def _check_users(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
@@ -76,13 +78,15 @@ def _check_users(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator
         changed = [user for user, attributes in former_users.get(name, {}).items() if users.get(user) != attributes]
         for user in changed:
             fate = "gets new keys with other attributes" if user in users else "loses access"
-            sentence = f"user {user} of {name} {fate}: its present certificates are revoked"
+            sentence = f"user {user} of {name} {fate}: its current certificates are revoked"
             yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
         if changed and "closed" not in (organization.exposure, past.joined.get(name, organization).exposure):
             sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
             yield make_effect("revocation-incomplete", name, sentence, "warning")
         if changed and (missed := sorted(channel for channel in unmanaged if name in facts.list_members(channel))):
-            sentence = f"channels that have left the preset still accept revoked users of {name}: {', '.join(missed)}"
+            sentence = (
+                f"channels that are no longer in the preset still accept revoked users of {name}: {', '.join(missed)}"
+            )
             yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
@@ -159,7 +163,7 @@ def _describe_unsigned(past: Past, unsigned: UnsignedUpdate) -> Iterator[Effect]
         )
         yield make_effect("consenter-stays", name, sentence, "warning")
     elif not update.orderer and any(c.name == channel and name in c.participants for c in channels(past.applied)):
-        sentence = f"{name} stays in channel {channel}, and its keys stay valid there: {lack}. Nobody can join it again"
+        sentence = f"{name} stays in channel {channel}, and its keys stay valid there: {lack}. No new organization can join the channel afterwards"
         yield make_effect("member-stays", name, sentence, "warning")
 
 

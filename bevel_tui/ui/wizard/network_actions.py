@@ -303,7 +303,7 @@ class NetworkActions:
                 self._app.push_screen(DeployScreen(Deployment(network=self._network, options=options, is_stored=True)))
 
         text = (
-            "Passwords become random, and the gateways stop publishing administration. "
+            "bevel-tui generates new passwords, and stops exposing administration APIs. "
             f"The nodes in {self._describe_places()} restart one at a time.\n\nAs a command: {self._write_command('close')}"
         )
         answers = (DialogButton("not", "Not now", "n"), DialogButton("close", "Close it", "c", danger=True))

@@ -188,7 +188,7 @@ def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
             if fingerprints.contradicts(
                 keys, running.namespace(backup.cluster, namespace_of(past.founding, neighbour)).secrets
             ):
-                yield f"the backup knows {name} with other keys"
+                yield f"the backup has different keys for {name}"
 
 
 def _find_owners(backup: Backup, running: Running) -> Iterator[tuple[str, str]]:

@@ -51,7 +51,7 @@ async def refuse_obstacles(ctx: RunContext, rendered: Mapping[str, str | None]) 
     if certain := [obstacle for obstacle in obstacles if obstacle.is_certain]:
         raise BevelError(
             Code.NOT_ADMITTED,
-            "The clusters would refuse a part of this deployment. Nothing was changed.",
+            "The clusters would reject a part of this deployment. Nothing was changed.",
             details=tuple(
                 f"cluster {obstacle.cluster}: {obstacle.problem.cause} [{obstacle.code}]" for obstacle in certain
             ),

@@ -117,6 +117,8 @@ def add_remedy(network: Network, result: CheckResult, *, fails: bool) -> CheckRe
         if result.facts.get("organization") in adopted_names:
             update["remedy"] = _ADOPTED
         else:
-            update["remedy"] = "Close the network to strangers. Its nodes restart one at a time."
+            update["remedy"] = (
+                "Secure the network's passwords and administration APIs. Its nodes restart one at a time."
+            )
             update["command"] = "bevel-tui close --preset FILE"
     return result.model_copy(update=update)
