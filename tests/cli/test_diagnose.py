@@ -29,7 +29,7 @@ def test_problem_has_a_remedy_and_gives_exit_code_7(bevel, saved) -> None:
     done = bevel("diagnose", "--snapshot", saved("pod-crash/must"), NO_COLOR="1")
     assert done.returncode == 7, done.stderr
     assert "1. ✗ error POD-CRASH  east/org Pod node-0" in done.stdout
-    assert "$ kubectl --context east -n org logs node-0 -c main --previous" in done.stdout
+    assert "inspect: kubectl --context east -n org logs node-0 -c main --previous" in done.stdout
     assert "bevel-tui help POD-CRASH" in done.stdout
     assert "\x1b[" not in done.stdout
 
