@@ -46,17 +46,17 @@ class Lines(ScrollView, can_focus=True):
     ]
     COMPONENT_CLASSES: ClassVar[set[str]] = {*_CLASSES.values(), "lines--cursor", "lines--cursor-blurred"}
     DEFAULT_CSS = """
-    LinesWidget { overflow-x: hidden; overflow-y: auto; scrollbar-size-vertical: 1; }
-    LinesWidget .lines--plain { color: $foreground; }
-    LinesWidget .lines--dim { color: $text-muted; }
-    LinesWidget .lines--good { color: $success; }
-    LinesWidget .lines--busy { color: $accent; }
-    LinesWidget .lines--warn { color: $warning; }
-    LinesWidget .lines--bad { color: $error; text-style: bold; }
-    LinesWidget .lines--bold { text-style: bold; }
-    LinesWidget .lines--match { text-style: reverse; }
-    LinesWidget .lines--cursor { background: $block-cursor-background; color: $block-cursor-foreground; }
-    LinesWidget .lines--cursor-blurred { background: $block-cursor-blurred-background; color: $foreground; }
+    Lines { overflow-x: hidden; overflow-y: auto; scrollbar-size-vertical: 1; }
+    Lines .lines--plain { color: $foreground; }
+    Lines .lines--dim { color: $text-muted; }
+    Lines .lines--good { color: $success; }
+    Lines .lines--busy { color: $accent; }
+    Lines .lines--warn { color: $warning; }
+    Lines .lines--bad { color: $error; text-style: bold; }
+    Lines .lines--bold { text-style: bold; }
+    Lines .lines--match { text-style: reverse; }
+    Lines .lines--cursor { background: $block-cursor-background; color: $block-cursor-foreground; }
+    Lines .lines--cursor-blurred { background: $block-cursor-blurred-background; color: $foreground; }
     """
 
     def __init__(self, *, id: str | None = None, classes: str | None = None, filtered: bool = False) -> None:
@@ -185,7 +185,7 @@ class Lines(ScrollView, can_focus=True):
             return Style(color=foreground.blend(background, 0.35).rich_color)
         return Style(color=Color.parse(muted).rich_color)
 
-    class Resized(Message, namespace="lines"):
+    class Resized(Message):
         """The width has changed, so the lines must be wrapped again."""
 
     def on_resize(self) -> None:
