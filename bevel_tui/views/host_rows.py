@@ -24,7 +24,6 @@ _WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
 _DNS = ("dns-resolves", "dns-address")
 #: the checks whose target creates a row
 _NAMING = (*_DNS, "tls-handshake", "protocol")
-_SUBJECT = re.compile(r"^the (?:node|component|CA|transaction manager) (?:is )?")
 #: the answer in a few words, by the code of a check, or by the stage and the word of a pod
 _SHORT_ANSWERS = {
     "dns-no-record": "no DNS record",
@@ -46,6 +45,13 @@ _SHORT_ANSWERS = {
     "protocol-timeout": "no response",
     "ledger-few-peers": "lacks some peers",
     "ledger-missing-peers": "lacks some peers",
+    "protocol-route": "no route",
+    "protocol-backend": "no pod answers",
+    "protocol-closed": "connection closed",
+    "protocol-answer": "wrong answer",
+    "tls-default-certificate": "gateway's certificate",
+    "tls-other-ca": "another CA",
+    "tls-wrong-name": "another name",
     "route-missing": "no route",
     "route-no-service": "Service is missing",
     "route-nobody-ready": "no pod is ready",
@@ -176,11 +182,11 @@ def _build_local_row(
     passed = [check for check in checks if check.id in ("tls-handshake", "protocol") and check.status == "ok"]
     state: str
     if problem is not None:
-        state, answer = problem.status, _SHORT_ANSWERS.get(problem.code or "", _SUBJECT.sub("", problem.summary))
+        state, answer = problem.status, _SHORT_ANSWERS.get(problem.code or "", problem.summary)
     elif passed:
         state, answer = "ok", _shorten_answer(passed[-1], checks)
     elif answers:
-        state, answer = "skipped", answers[0].summary.removeprefix("not checked: ")
+        state, answer = "skipped", answers[0].summary
     else:
         state, answer = (PENDING, "") if is_running else ("skipped", "not checked")
     seconds = sum(passed[-1].phases.values()) or None if passed and state != "failed" else None
@@ -209,7 +215,7 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
         return f"port {split_target(answer.target)[1]} is open"
     if answer.target.startswith(("ws://", "wss://")):
         return "accepts WebSocket"
-    return _SUBJECT.sub("", answer.summary).partition(" as ")[0]
+    return "responds over HTTP" if answer.target.startswith("http://") else "responds over TLS"
 
 
 # ---------------------------------------------------------------- from a pod

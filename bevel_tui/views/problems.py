@@ -24,8 +24,6 @@ if TYPE_CHECKING:
 _EFFECTS = {"restarts": " (restarts pods)", "changes": " (changes objects)", "destroys": " (destroys data)"}
 #: the most places that are named; the others are counted
 _NAMED_PLACES = 6
-#: first words of a summary that are no name, so that they can begin with a capital letter
-_PLAIN_START = re.compile(r"(the|an?|no|neither|pods|port|some|all) ")
 
 
 class Paragraph(NamedTuple):
@@ -65,12 +63,14 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 
 def from_check(check: CheckResult) -> Problem:
     """The problem of a check that has failed or warns."""
+    from bevel_tui.views.checks import about
+
     return Problem(
-        check.summary[0].upper() + check.summary[1:] if _PLAIN_START.match(check.summary) else check.summary,
+        check.summary,
         check.remedy or "",
         code=check.code or "",
         severity="error" if check.status == "failed" else "warning",
-        places=() if check.target in check.summary or check.category == "clusters" else (check.target,),
+        places=() if about(check) == check.summary or check.category == "clusters" else (check.target,),
         evidence=check.evidence,
         command=check.command or "",
         effect="reads" if re.search(r"^kubectl .*\b(get|describe|logs) ", check.command or "") else "",

@@ -31,9 +31,8 @@ FOREIGN = {"reachability/protocols/streams.py"}
 #: modules that compare a sentence with another text, only so that they do not print the same twice; no wording matters there
 AVOID_REPEATS = {
     "operations/deploy/dns/dns_step.py",
-    "cli/output/checks.py",
     "views/checks.py",
-    "views/reachability.py",
+    "views/problems.py",
 }
 
 

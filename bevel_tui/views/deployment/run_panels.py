@@ -65,9 +65,7 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     lines = wrap(canvas, (f"{glyph(state)} ", style(state)), sentence)
     if (line := ledger(view.checks)) is not None:
         state = choose_ledger_state(line)
-        answer, *facts = line.summary.split("; ") if canvas.height > 14 else (line.summary,)
-        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger: {answer}")
-        lines += [each for fact in facts for each in wrap(canvas, (f"    {fact}", "dim"), hang=4)]
+        lines += wrap(canvas, (f"{glyph(state)} ", style(state)), f"Ledger: {line.summary}")
     return lines
 
 
