@@ -273,7 +273,9 @@ async def test_records_of_flux_in_another_namespace_are_read() -> None:
     class Client:
         server, context = "https://east", "east"
 
-        async def list(self, _: str, kind: str, place: str | None = None, *, labels: str = "") -> list[Any]:
+        async def list(
+            self, _: str, kind: str, place: str | None = None, *, labels: str = "", fields: str = ""
+        ) -> list[Any]:
             if kind == "HelmRelease":
                 return [flux]
             return [stored] if (kind, place) == ("Secret", "flux-system") and labels else []
@@ -303,7 +305,9 @@ async def test_failed_installations_count_if_their_objects_exist() -> None:
         async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
             return {} if ref.name == "validator-3" else None
 
-        async def list(self, _: str, kind: str, __: str | None = None, *, labels: str = "") -> list[Any]:
+        async def list(
+            self, _: str, kind: str, __: str | None = None, *, labels: str = "", fields: str = ""
+        ) -> list[Any]:
             return [one for one in records if one["kind"] == kind and labels]
 
         async def close(self) -> None:
