@@ -125,7 +125,7 @@ def save_snapshot(snapshot: Snapshot, path: Path) -> None:
 
 def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | None, *, is_live: bool) -> int:
     from bevel_tui.api.evidence import read_secret_values
-    from bevel_tui.views.assistant_text import write_prompt
+    from bevel_tui.views.report.assistant_text import write_prompt
 
     secret_values = asyncio.run(read_secret_values(snapshot, kubeconfig)) if is_live else ()
     sys.stdout.write(write_prompt(snapshot, diagnosis, secret_values))

@@ -18,7 +18,7 @@ PAGES = [ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs/development").glob("*.m
 def test_every_named_python_file_exists(page):
     folders = ("bevel_tui", "tests", "tools", "benchmarks")
     paths = [path.as_posix() for folder in folders for path in (ROOT / folder).rglob("*.py")]
-    names = set(re.findall(r"[\w/]+\.py\b", page.read_text("utf-8")))
+    names = set(re.findall(r"[\w/]+\.py\b", page.read_text("utf-8"))) - {"web3.py"}  # a library
     assert [name for name in names if not any(path.endswith(f"/{name.lstrip('/')}") for path in paths)] == []
 
 

@@ -24,8 +24,8 @@ from bevel_tui.records.masking.object_masking import mask_object
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.objects import Object, get_metadata, get_name, get_namespace, get_spec
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.assistant_text import bound_lines, describe_findings, describe_nodes, mask_lines
 from bevel_tui.views.object_health import health
+from bevel_tui.views.report.assistant_text import bound_lines, describe_findings, describe_nodes, mask_lines
 
 #: bytes of an answer
 LIMIT = 16_000

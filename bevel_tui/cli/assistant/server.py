@@ -13,7 +13,7 @@ from mcp.types import ToolAnnotations
 from bevel_tui import __version__
 from bevel_tui.cli.assistant.evidence import EvidenceReader, ToolAnswer
 from bevel_tui.records.errors import BevelError
-from bevel_tui.views.assistant_text import RULES
+from bevel_tui.views.report.assistant_text import RULES
 
 _INSTRUCTIONS = f"""\
 These tools read the Kubernetes clusters of a Hyperledger Bevel ledger network. They change nothing. Begin with `diagnose`, then \

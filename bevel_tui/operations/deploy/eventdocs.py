@@ -45,7 +45,7 @@ def document() -> str:
         own_fields = {name: field for name, field in kind.model_fields.items() if name not in common and name != "type"}
         parts.append(f"## {kind.model_fields['type'].default}\n\n{_docstring_of(kind)}\n\n{_fields_table(own_fields)}")
     parts.append("# Parts of events\n")
-    for part in (events.PlannedStep, events.DnsRecord, events.EndpointSummary, CheckResult, Finding):
+    for part in (events.PlannedStep, events.DnsRecord, events.DnsChange, events.EndpointSummary, CheckResult, Finding):
         parts.append(f"## {part.__name__}\n\n{_docstring_of(part)}\n\n{_fields_table(part.model_fields)}")
     return "\n".join(parts).rstrip() + "\n"
 

@@ -13,8 +13,8 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.network_keys import VERBS
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog, DialogButton
-from bevel_tui.views.assistant_text import write_prompt
 from bevel_tui.views.problems import format_problem, from_error
+from bevel_tui.views.report.assistant_text import write_prompt
 from bevel_tui.views.state_labels import clean
 
 

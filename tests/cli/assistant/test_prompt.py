@@ -2,7 +2,7 @@
 
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.assistant_text import write_prompt
+from bevel_tui.views.report.assistant_text import write_prompt
 
 
 def build_finding(name, *evidence, caused_by=None):
