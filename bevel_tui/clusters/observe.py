@@ -81,10 +81,10 @@ async def observe_for(
         try:
             with contextlib.suppress(BevelError):
                 rule(running)
-        except NotObserved as missing:
-            running = await _read(missing.questions, running, clusters, readers or {})
-        else:
             return running
+        except NotObserved as missing:
+            questions = missing.questions
+        running = await _read(questions, running, clusters, readers or {})
 
 
 async def evaluate(
@@ -98,7 +98,8 @@ async def evaluate(
         try:
             return rule(running)
         except NotObserved as missing:
-            running = await _read(missing.questions, running, clusters, readers or {})
+            questions = missing.questions
+        running = await _read(questions, running, clusters, readers or {})
 
 
 async def evaluate_in(client: ClusterClient, rule: Callable[[Running], T]) -> T:
