@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.certificate_list import expiry
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis
@@ -78,7 +79,9 @@ def _summarize(facts: NetworkFacts, snapshot: Snapshot, diagnosis: Diagnosis) ->
     headline = Headline("unknown", "its state is not known")
     for line in list_ledger_lines(snapshot):
         has_errors = any(problem.severity == "error" for problem in problems)
-        headline = make_headline(line, has_errors=has_errors, is_stopped=bool(rows.stopped))
+        headline = make_headline(
+            line, judge_health(snapshot, facts), has_errors=has_errors, is_stopped=bool(rows.stopped)
+        )
     if rows.stopped:
         attention = attention or "Enter resumes the network, or purges it."
     return NetworkSummary(

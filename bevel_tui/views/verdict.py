@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.health.model import Health, join_names
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
@@ -27,12 +28,19 @@ class Headline(NamedTuple):
         return _WORDS.get(self.state, "Unknown")
 
 
-def make_headline(line: CheckResult, *, has_errors: bool, is_stopped: bool) -> Headline:
+def make_headline(line: CheckResult, health: Health, *, has_errors: bool, is_stopped: bool) -> Headline:
     """The headline of a Ledger line. A ledger that works is not healthy while the diagnosis has errors."""
     if is_stopped:
         return Headline("stopped", "its data is kept")
     state = choose_ledger_state(line)
-    answer, _, reason = (line.summary.partition(";")[0] if state == "ok" else line.summary).partition(": ")
+    if health.answer != "yes":
+        answer = "takes no transactions" if health.answer == "no" else "may not take transactions"
+        reason = health.reason
+    elif health.blocked:
+        answer = f"takes transactions, but not from {join_names(health.blocked)}"
+        reason = health.organizations[health.blocked[0]].reason
+    else:
+        answer, reason = health.sentence if state == "ok" else line.summary, ""
     return Headline("warning" if state == "ok" and has_errors else state, answer, reason)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
@@ -31,11 +32,12 @@ def draw_verdicts(
 ) -> list[Content]:
     """One line for each network, and one if a network is open to strangers."""
     lines = []
-    for line in list_ledger_lines(snapshot):
+    for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):
         is_alone = len(snapshot.networks) == 1
         roots = (diagnosis if is_alone else select_network(snapshot, diagnosis, line.target)[1]).roots
         has_errors = any(root.severity == "error" for root in roots)
-        headline = make_headline(line, has_errors=has_errors, is_stopped=line.target in overview.stopped)
+        health = judge_health(snapshot, network)
+        headline = make_headline(line, health, has_errors=has_errors, is_stopped=line.target in overview.stopped)
         own_nodes = [node for node in nodes if node.organization.place.network == line.target]
         heights = [node.height for node in own_nodes if node.height is not None]
         figures = (
