@@ -16,6 +16,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -90,7 +91,11 @@ class Target:
     def run_beside(self, pod: Any, container: str, script: str) -> None:
         """Run a script on a pod's node. $PIDS are the processes of the container (empty name: the first), and $PID the first one."""
         status = next(one for one in pod["status"]["containerStatuses"] if container in {"", one["name"]})
-        identity = status["containerID"].rpartition("/")[2]
+        identity = status.get("containerID", "").rpartition("/")[2]
+        if not re.fullmatch(
+            r"[0-9a-f]{64}", identity
+        ):  # a shorter text would match other processes, which then get signals
+            raise NotRunError(f"container {status['name']} has no id")
         script = f"PIDS=$(grep -ls {identity} /proc/[0-9]*/cgroup | cut -d/ -f3); PID=$(echo $PIDS | cut -d' ' -f1); [ -z \"$PID\" ] || {{ {script}; }}"
         self.run_on_node(pod, script)
 
