@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
+import os
+import signal
 import subprocess
 import time
 from dataclasses import replace
@@ -189,9 +192,13 @@ def start_node(folder, withdraw_at, program):
     (folder / "genesis.json").write_text(json.dumps({"nonce": "0x0", "config": {"chainId": 7}}, indent=2))
     call = f"""apply_chain_rules '"aTime":1,' '"aTime":1,"bTime":2,' {withdraw_at} genesis.json confirmed . copy.json"""
     script = f"{read_script(chain_rules.__file__, 'apply_chain_rules.sh')}{call}\nexec {program}"
-    code = subprocess.run(
-        ["sh", "-c", script.replace("$$", "$")], cwd=folder, stdout=subprocess.DEVNULL, check=False
-    ).returncode
+    command = ["sh", "-c", script.replace("$$", "$")]
+    node = subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, start_new_session=True)
+    try:
+        code = node.wait()
+    finally:
+        with contextlib.suppress(ProcessLookupError):  # a container's processes end with it
+            os.killpg(node.pid, signal.SIGKILL)
     return code, json.loads((folder / "copy.json").read_text())["config"]
 
 
