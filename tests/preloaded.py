@@ -8,6 +8,7 @@ elsewhere, and where a variable concerns Python itself, the program is started i
 from __future__ import annotations
 
 import atexit
+import contextlib
 import gc
 import json
 import os
@@ -54,11 +55,14 @@ def run(arguments: Sequence[str], environ: Mapping[str, str], timeout: float) ->
         channel.settimeout(timeout)
         try:
             code = int(channel.recv(64))
-        except TimeoutError:
-            os.kill(pid, 9)
+        except BaseException as error:  # also pytest's timeout: an unread exit code would reach the next command
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, 9)
             channel.settimeout(None)
             channel.recv(64)
-            raise subprocess.TimeoutExpired(command, timeout) from None
+            if isinstance(error, TimeoutError):
+                raise subprocess.TimeoutExpired(command, timeout) from None
+            raise
         finally:
             channel.settimeout(None)
         texts = []
