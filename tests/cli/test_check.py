@@ -182,7 +182,9 @@ def test_unreadable_cluster_does_not_stop_other_checks(bevel: Run, kubeconfig: s
     none.write_text(yaml.safe_dump(document))
     code, found = check(bevel, str(one), "--from", "here")
     assert code == 5
-    assert bad(found) == {f"context {WEST}": "cluster-cluster-unreachable"}
+    assert bad(found) == {f"context {WEST}": "cluster-cluster-unreachable", PRESET: "ledger-not-everywhere"}
+    (ledger,) = (r for r in found["results"] if r["id"] == "ledger-works")
+    assert (ledger["status"], ledger["facts"]["answer"]) == ("warning", "yes"), "west's nodes could not be asked"
     assert {r["cluster"] for r in found["results"] if r["status"] == "ok"} == {"east", "west"}, "names are public"
     done = bevel("check", "--preset", PRESET, "--kubeconfig", str(none))
     assert done.returncode == 3
