@@ -98,10 +98,11 @@ async def test_every_screen_at_every_size(
         await press(pilot, "ctrl+n")
         await seen("platform")
         await press(pilot, "down", "ctrl+n")
-        await seen("gateway")
         await press(pilot, "ctrl+n")
         await seen("gateway-wrong")
         await type_text(pilot, "east.acme.org")
+        await press(pilot, "tab", "tab")
+        await seen("gateway")
         await press(pilot, "ctrl+n")
         await seen("organizations")
         await press(pilot, "ctrl+n")
@@ -341,7 +342,7 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
     monkeypatch.delenv("NO_TOKEN", raising=False)
     monkeypatch.setenv("REGISTRY_USER", "someone")
-    async with running(app, (120, 60)) as pilot:
+    async with running(app, (110, 70)) as pilot:
         await ready_now(pilot)
         await press(pilot, "enter", "space", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
         assert here(pilot) == "services"

@@ -29,7 +29,7 @@ from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.views.state_labels import glyph, style
 
 #: cells for a label and for a text field, as in wizard.tcss
-_LABEL_WIDTH, _INPUT_WIDTH = 28, 44
+_LABEL_WIDTH, _INPUT_WIDTH = 28, 40
 #: a state of `state_labels`, and a text
 Note = tuple[str, str]
 _PLACEHOLDERS = {

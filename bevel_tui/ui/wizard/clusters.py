@@ -32,7 +32,7 @@ from bevel_tui.views.text_filter import is_match
 #: seconds for which answers are collected before they are drawn
 _TOGETHER = 0.05
 #: the widths of a step and of the preview, as in wizard.tcss
-_PAGE, _PREVIEW = 150, 44
+_PAGE, _PREVIEW = 150, 40
 
 
 class ContextTable(Table):

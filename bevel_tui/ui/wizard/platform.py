@@ -65,7 +65,8 @@ class PlatformScreen(StepScreen):
         is_tried, trials = judge_version(self.draft)
         form.note(("platform", "version"), "ok" if is_tried else "warning", trials)
         form.judge()
-        facts = FactList(Content(record.sentence), [("Upstream".ljust(26), record.maintenance)])
+        sentence = record.sentence if self.app.size.height >= 30 else ""  # the list has its first words
+        facts = FactList(Content(sentence), [("Upstream".ljust(26), record.maintenance)])
         self.query_one("#about", Static).update(facts)
         with_help(self.query_one(RadioList), f"{_HELP}\n\n{record.title} needs {record.needs}.")
 

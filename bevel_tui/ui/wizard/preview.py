@@ -38,7 +38,8 @@ class Preview(NetworkMap):
 
     def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> Picture:
         clusters = self._drawing.clusters
-        caption = wrap(canvas, (self._drawing.caption, "dim"), hang=0)
+        facts = [*self._drawing.caption.split(" · "), *dict.fromkeys(cluster.gateway for cluster in clusters)]
+        caption = [line for fact in facts if fact for line in wrap(canvas, (fact, "dim"))]
         share = (canvas.height - len(caption) - 1) // max(1, len(clusters))
         if not self._is_beside or not clusters or share < 3:
             return super()._lay_out(canvas, marked)
@@ -47,8 +48,10 @@ class Preview(NetworkMap):
         for index, cluster in enumerate(clusters):
             if index and has_links:
                 picture.lines.append((("↕".center(canvas.width), "dim"),))
+            # the edge of a narrow box has room for the domain only, so the caption names the gateway
+            named = replace(cluster, gateway=cluster.domain, domain="")
             box = draw(
-                replace(self._drawing, clusters=(cluster,), caption=""), Canvas(canvas.width, share - has_links), marked
+                replace(self._drawing, clusters=(named,), caption=""), Canvas(canvas.width, share - has_links), marked
             )
             top = len(picture.lines)
             for part, (lines, columns) in box.places.items():
