@@ -143,8 +143,8 @@ def _show_results(network: Network, arguments: CheckArguments, view: RunView) ->
 
         sys.stdout.write(to_junit(view.checks, network=network.name) + "\n")
     else:
-        paper = results(colour=arguments.color)
-        checks.text(paper, view.checks, simulated=view.simulated, wide=arguments.output == "wide")
+        printer = results(colour=arguments.color)
+        checks.text(printer, view.checks, simulated=view.simulated, wide=arguments.output == "wide")
 
 
 async def _watch_checks(network: Network, arguments: CheckArguments, run: RunOptions, cancel: Cancellation) -> int:

@@ -317,13 +317,13 @@ def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: 
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.ledger_explorer import format_json_value
 
-    paper = results(colour=given["color"])
+    printer = results(colour=given["color"])
     if given["output"] == "json":
-        paper.raw(ledger.to_result_document(result))
+        printer.raw(ledger.to_result_document(result))
         return
     if not only_value:
-        ledger.write_contract_result(paper, result)
+        ledger.write_contract_result(printer, result)
     for line in format_json_value(result.result).splitlines() if only_value else ():
-        paper.line(line)
+        printer.line(line)
     if result.note:
         TextStream(sys.stderr).line(f"note: {result.note}")

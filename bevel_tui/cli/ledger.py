@@ -156,12 +156,12 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     from bevel_tui.views.ledger_explorer import LedgerView
 
     view = LedgerView(arguments.organization)
-    paper = results(colour=arguments.color)
+    printer = results(colour=arguments.color)
     since = None if arguments.since is None else time.time() - arguments.since
     query = LedgerQuery(blocks=BLOCKS, since=since, channel=arguments.channel, follow=arguments.follow)
     as_lines = arguments.follow and arguments.output == "json"
     if as_lines:
-        ledger.write_start(paper, network.name, network.platform.type)
+        ledger.write_start(printer, network.name, network.platform.type)
 
     async def read() -> bool:
         async with aclosing(follow_ledger(network, query, kubeconfig=arguments.kubeconfig)) as entries:
@@ -170,20 +170,20 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
                 if entry is None:
                     continue
                 if as_lines:
-                    ledger.write_data(paper, entry)
+                    ledger.write_data(printer, entry)
                 elif arguments.output == "text" and isinstance(entry, LedgerBlock):
-                    ledger.write_block(paper, entry)
+                    ledger.write_block(printer, entry)
                 elif arguments.follow and not isinstance(entry, LedgerBlock) and entry.problem:
-                    ledger.write_problem(paper, entry)
+                    ledger.write_problem(printer, entry)
         return True
 
     with cancel_on_signals() as cancel:
         await cancel.unless_stopped(read())
     if arguments.output == "json" and not arguments.follow:
-        paper.raw(ledger.to_document(view, network.name, network.platform.type))
+        printer.raw(ledger.to_document(view, network.name, network.platform.type))
     elif arguments.output == "text":
-        ledger.write_heights(paper, view)
-        paper.line(view.describe_state(time.time()))
+        ledger.write_heights(printer, view)
+        printer.line(view.describe_state(time.time()))
     heights = view.heights.values()
     answers = any(not height.problem for height in heights)
     return ExitCode.OK if answers else ExitCode.UNREACHABLE

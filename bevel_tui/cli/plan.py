@@ -115,10 +115,10 @@ def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
     from bevel_tui.views.problems import from_check, merge_equal
 
     warnings = asyncio.run(read_exposure_warnings(network, kubeconfig))
-    paper = TextStream(sys.stderr)
+    printer = TextStream(sys.stderr)
     problems = [replace(from_check(warning), places=(warning.facts["organization"],)) for warning in warnings]
     for problem in merge_equal(problems):
-        paper.problem(problem, evidence=False, heading=(f"warning [{problem.code}]: ", "yellow"))
+        printer.problem(problem, evidence=False, heading=(f"warning [{problem.code}]: ", "yellow"))
 
 
 def _print_plan(network: Network, output: str) -> None:

@@ -111,19 +111,19 @@ async def _renew_certificates(
     from bevel_tui.platforms.registry import platform
     from bevel_tui.views.renewal import list_next_steps
 
-    paper = results(colour=color)
+    printer = results(colour=color)
     record = platform(network.platform.type)
     if record.certificates() is None and not new_keys:
         if not as_json:
-            paper.line(f"There is nothing to renew: {record.title} uses keys that never expire.")
+            printer.line(f"There is nothing to renew: {record.title} uses keys that never expire.")
         return ExitCode.OK
     due = await api.due_renewals(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig)
     work = [renewal for renewal in due if renewal.state == "due"]
     if dry_run or not work:
         for renewal in due:
-            line(paper, renewal, as_json=as_json)
+            line(printer, renewal, as_json=as_json)
         if not due and not as_json:
-            paper.line(
+            printer.line(
                 f"None of your certificates expires within {within / 86400:g} days, so there is nothing to renew."
             )
         return ExitCode.OK
@@ -137,12 +137,12 @@ async def _renew_certificates(
             api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
         ) as renewals:
             async for renewal in renewals:
-                line(paper, renewal, as_json=as_json)
+                line(printer, renewal, as_json=as_json)
     if new_keys and not as_json:
-        paper.line("Next, give applications the new keys (`bevel-tui connect`), and make a new backup.")
+        printer.line("Next, give applications the new keys (`bevel-tui connect`), and make a new backup.")
     elif not as_json:
-        paper.line("bevel-tui renewed all certificates that expire within the specified period.")
+        printer.line("bevel-tui renewed all certificates that expire within the specified period.")
         for sentence in list_next_steps(network, work):
-            paper.line(sentence)
+            printer.line(sentence)
     sys.stdout.flush()
     return ExitCode.OK

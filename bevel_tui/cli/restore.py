@@ -95,10 +95,10 @@ def command(
         vault=vault,
         kubeconfig=kubeconfig,
     )
-    paper = results(colour=color)
+    printer = results(colour=color)
     restored = replace(backup, volumes=()) if without_volumes else backup
-    asyncio.run(restore_files(restored, wanted, tell=paper.line, warn=partial(click.echo, err=True)))
-    paper.line("Now deploy the network with its preset: bevel-tui deploy --preset FILE")
+    asyncio.run(restore_files(restored, wanted, tell=printer.line, warn=partial(click.echo, err=True)))
+    printer.line("Now deploy the network with its preset: bevel-tui deploy --preset FILE")
 
 
 def _ask_passphrase(key: Path) -> str:

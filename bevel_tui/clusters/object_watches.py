@@ -1,6 +1,6 @@
 """Current objects of the clusters, with one watch per cluster, namespace and kind that all steps share.
 
-Steps do not poll: they read a board and wait until it changes. Secrets and ConfigMaps are kept without values, because
+Steps do not poll: they read a object_cache and wait until it changes. Secrets and ConfigMaps are kept without values, because
 readiness and diagnosis only need names and keys.
 """
 
@@ -161,28 +161,28 @@ class Watcher:
     """All boards of a run."""
 
     def __init__(self) -> None:
-        self._boards: dict[tuple[str, str | None], ObjectCache] = {}
+        self._object_caches: dict[tuple[str, str | None], ObjectCache] = {}
         self._clocks: dict[str, ServerClock] = {}
 
-    def board(self, cluster: str, client: ClusterClient, namespace: str | None) -> ObjectCache:
+    def object_cache(self, cluster: str, client: ClusterClient, namespace: str | None) -> ObjectCache:
         """Return the board of a namespace. It is created on first use."""
         key = (cluster, namespace)
-        if key not in self._boards:
+        if key not in self._object_caches:
             clock = self._clocks.setdefault(cluster, ServerClock())
-            self._boards[key] = ObjectCache(cluster, client, namespace, clock)
-        return self._boards[key]
+            self._object_caches[key] = ObjectCache(cluster, client, namespace, clock)
+        return self._object_caches[key]
 
     def snapshot(
-        self, cluster: str, boards: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
+        self, cluster: str, object_caches: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
     ) -> ClusterSnapshot:
-        """Return the objects of several boards in the format that diagnosis reads."""
+        """Return the objects of several caches in the format that diagnosis reads."""
         objects: dict[str, tuple[dict[str, Any], ...]] = {}
-        for board in boards:
-            for kind, board_objects in board.objects().items():
+        for object_cache in object_caches:
+            for kind, board_objects in object_cache.objects().items():
                 objects[kind] = objects.get(kind, ()) + board_objects
         return ClusterSnapshot(cluster, self._clocks.setdefault(cluster, ServerClock()).now(), objects, dict(logs))
 
     async def close(self) -> None:
         """End all watches."""
-        await asyncio.gather(*(board.close() for board in self._boards.values()))
-        self._boards.clear()
+        await asyncio.gather(*(object_cache.close() for object_cache in self._object_caches.values()))
+        self._object_caches.clear()

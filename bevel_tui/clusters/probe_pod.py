@@ -71,12 +71,12 @@ async def run_probe(
             skipped=problem.cause,
             remedy=f"{_WITHOUT_POD} {problem.remedy}" if problem.code == DENIED else problem.remedy,
         )
-    sight = read(lines)
-    if not sight.complete:
+    probe_log = read(lines)
+    if not probe_log.complete:
         last = lines[-1].strip() if lines else "nothing"
         message = f"the test pod stopped early; its last log line was {last[:120]!r}"
         return made(skipped=message, remedy="Use an image with sh, curl and openssl (probe.image in the preset).")
-    return made(sight=sight)
+    return made(probe_log=probe_log)
 
 
 _WITHOUT_POD = "To test without a pod, use --from here, or set probe.pods: false in the preset."

@@ -75,10 +75,10 @@ class Descriptions:
         if config_map is None and await self._create(site, data):
             return
         if (config_map or {}).get("data") != data:
-            await site.hands.patch("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME, {"data": data})
+            await site.cluster_writer.patch("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME, {"data": data})
 
     async def _create(self, site: Site, data: Mapping[str, str]) -> bool:
-        created_config_map = await site.hands.create(
+        created_config_map = await site.cluster_writer.create(
             {
                 "apiVersion": "v1",
                 "kind": "ConfigMap",

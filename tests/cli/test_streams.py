@@ -54,12 +54,12 @@ class Broken(io.StringIO):
 @pytest.mark.parametrize("number", [errno.ENOSPC, errno.EIO])
 def test_full_disk_under_the_log_does_not_end_a_run(number: int, capsys: pytest.CaptureFixture[str]) -> None:
     stream = Broken()
-    paper = TextStream(stream)
-    paper.line("one")
+    printer = TextStream(stream)
+    printer.line("one")
     stream.error = OSError(number, os.strerror(number))
-    paper.line("two")
+    printer.line("two")
     stream.error = None
-    paper.line("three")
+    printer.line("three")
     assert stream.getvalue() == "one\n"
     assert capsys.readouterr().err == f"warning: the rest of the output cannot be written: {os.strerror(number)}\n"
 

@@ -54,9 +54,9 @@ async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
         # allowed: it runs to its end, and is taken away
         place = await prepared(client, "open")
         seen = await run_probe(access, network, place, ASKED, patience=1.0)
-        assert seen.sight is not None, seen.skipped
-        assert dict(seen.sight.names) == {"192.0.2.1": ("192.0.2.1",), "nobody.east.test": ()}
-        assert dict(seen.sight.tcp) == {("192.0.2.1", 443, "192.0.2.1"): "timeout"}
+        assert seen.probe_log is not None, seen.skipped
+        assert dict(seen.probe_log.names) == {"192.0.2.1": ("192.0.2.1",), "nobody.east.test": ()}
+        assert dict(seen.probe_log.tcp) == {("192.0.2.1", 443, "192.0.2.1"): "timeout"}
         while await left(client, "open"):
             await asyncio.sleep(0.1)
 
@@ -68,7 +68,7 @@ async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
         while not ((await client.get(ref) or {}).get("status") or {}).get("hard"):
             await asyncio.sleep(0.1)
         refused = await run_probe(access, network, place, ASKED, patience=1.0)
-        assert refused.sight is None
+        assert refused.probe_log is None
         assert "exceeded quota: none" in refused.skipped
 
         # nobody comes back for it: the cluster's own TTL controller removes it

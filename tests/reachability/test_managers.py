@@ -78,7 +78,7 @@ def test_a_certificate_without_its_manager_is_the_cause(names: str, renews: bool
 @pytest.mark.parametrize(("policies", "status"), [((), "failed"), (("deny-all",), "warning")])
 def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: tuple[str, ...], status: str) -> None:
     seen = look("west", carrier=None, store=())
-    shown = PodReport("west", seen.sight, policies=policies, context="bevel-west")
+    shown = PodReport("west", seen.probe_log, policies=policies, context="bevel-west")
     (found,) = tessera_peers_check.judge(shown, ENDPOINTS["west"], 2)
     assert (found.status, found.code) == (status, "ledger-silent-manager")
     assert found.target == "https://member-carrier-0.west.example.test"

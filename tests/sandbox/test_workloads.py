@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.workloads import api_writes as hands
+from bevel_tui.sandbox.workloads import api_writes as cluster_writer
 from bevel_tui.sandbox.workloads import watch_cache
 
 Box = Any
@@ -449,7 +449,7 @@ async def test_a_simulator_that_starts_anew_takes_up_what_runs(box: Box) -> None
 
 
 async def test_requests_are_repeated_while_the_api_server_restarts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(hands, "AWAY", 0.0)
+    monkeypatch.setattr(cluster_writer, "AWAY", 0.0)
     silent = [ApiError(0, "Unreachable", "connection refused")] * 3
     seen: list[Any] = []
 
@@ -459,7 +459,7 @@ async def test_requests_are_repeated_while_the_api_server_restarts(monkeypatch: 
         return obj
 
     client, view = SimpleNamespace(create=create), SimpleNamespace(put=seen.append)
-    assert await hands.ClusterWriter(client, view).create({"kind": "Pod"}) == {"kind": "Pod"}  # type: ignore[arg-type]
+    assert await cluster_writer.ClusterWriter(client, view).create({"kind": "Pod"}) == {"kind": "Pod"}  # type: ignore[arg-type]
     assert seen == [{"kind": "Pod"}]
 
 

@@ -24,14 +24,14 @@ async def confirm_effects(
     from bevel_tui.views.effects import list_effect_lines
 
     if sys.stdin.isatty() and sys.stderr.isatty():
-        paper = TextStream(sys.stderr)
-        paper.line(f"Comparing network {network.name} with the clusters...")
+        printer = TextStream(sys.stderr)
+        printer.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
         for line in list_effect_lines(preview):
-            paper.line(f"  {line}")
+            printer.line(f"  {line}")
         for change in preview.changes:
             if change.obstacle:
-                paper.line(f"  {change.cause}")
+                printer.line(f"  {change.cause}")
         judge_changes(preview.changes, exit_code=False)
         notes = (*notes, *preview.notes)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)

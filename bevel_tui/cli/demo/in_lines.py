@@ -30,41 +30,41 @@ _NEXT = (
 
 async def print_demo(network: Network, speed: float) -> int:
     """Return the exit code. Raises BevelError."""
-    paper = results()
-    paper.line(("1. Deploy Besu to two simulated clusters, and send a transaction", "bold"))
+    printer = results()
+    printer.line(("1. Deploy Besu to two simulated clusters, and send a transaction", "bold"))
     async with simulate_clusters(network, speed=speed) as (simulated, kubeconfig):
         view = RunView()
         with cancel_on_signals() as cancel:
             async for event in api.deploy(simulated, api.RunOptions(kubeconfig=kubeconfig), cancel=cancel):
                 view.apply(event)
         if view.finished is None or not short_summary.is_short(view):
-            summary.write(paper, view)
+            summary.write(printer, view)
             return view.finished.exit_code if view.finished else ExitCode.FAILED
-        short_summary.write(paper, view, view.finished)
+        short_summary.write(printer, view, view.finished)
         async with api.watch([simulated], kubeconfig=kubeconfig, probe=_PROBE) as watching:
             snapshots = watching.snapshots()
-            _print_heading(paper, "2. Cut the link between the clusters, and look for the cause")
+            _print_heading(printer, "2. Cut the link between the clusters, and look for the cause")
             await set_partition(kubeconfig, is_cut=True)
             broken = await _wait_for(snapshots, lambda found: any(root.code == "NET-PARTITION" for root in found.roots))
-            diagnosis_text.text(paper, broken, looked_at="")
-            _print_heading(paper, "3. Remove the firewall, and wait for the network")
+            diagnosis_text.text(printer, broken, looked_at="")
+            _print_heading(printer, "3. Remove the firewall, and wait for the network")
             await set_partition(kubeconfig, is_cut=False)
             healed = await _wait_for(snapshots, lambda found: not found.findings)
-            diagnosis_text.text(paper, healed, looked_at="")
-    print_next_steps(paper)
+            diagnosis_text.text(printer, healed, looked_at="")
+    print_next_steps(printer)
     return ExitCode.OK
 
 
-def print_next_steps(paper: TextStream) -> None:
+def print_next_steps(printer: TextStream) -> None:
     """Say how to go on after the demo."""
-    _print_heading(paper, "The simulated clusters are gone. Next:")
+    _print_heading(printer, "The simulated clusters are gone. Next:")
     for command, purpose in _NEXT:
-        paper.line(f"  {command:<18} {purpose}")
+        printer.line(f"  {command:<18} {purpose}")
 
 
-def _print_heading(paper: TextStream, text: str) -> None:
-    paper.line("")
-    paper.line((text, "bold"))
+def _print_heading(printer: TextStream, text: str) -> None:
+    printer.line("")
+    printer.line((text, "bold"))
 
 
 async def _wait_for(snapshots: AsyncIterator[Snapshot], is_reached: Callable[[Diagnosis], bool]) -> Diagnosis:

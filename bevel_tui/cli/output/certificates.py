@@ -31,28 +31,28 @@ def to_json(found: Expiry, within: float | None) -> str:
     return json.dumps({"version": JSON_VERSION, "missing": found.missing, "certificates": rows}, indent=2)
 
 
-def text(paper: TextStream, found: Expiry, within: float | None) -> None:
+def text(printer: TextStream, found: Expiry, within: float | None) -> None:
     """A row for each certificate, the earliest end first. Then the Secrets that could not be read."""
     shown_certificates = found.certificates if within is None else found.within(within)
     rows = [_certificate_cells(certificate) for certificate in shown_certificates]
     if rows:
         widths = [max(len(row[column]) for row in (_HEADS, *rows)) for column in range(len(_HEADS) - 1)]
-        paper.line((_join_cells(_HEADS, widths), "bold"))
+        printer.line((_join_cells(_HEADS, widths), "bold"))
         for certificate, row in zip(shown_certificates, rows, strict=True):
-            paper.line((_join_cells(row, widths), _certificate_style(certificate)))
-        paper.line("")
+            printer.line((_join_cells(row, widths), _certificate_style(certificate)))
+        printer.line("")
     if within is None:
-        paper.line(f"{plural(len(shown_certificates), 'certificate')}.")
+        printer.line(f"{plural(len(shown_certificates), 'certificate')}.")
     else:
         earliest = next(
             (certificate for certificate in found.certificates if certificate not in shown_certificates), None
         )
         later = f" The next certificate expires on {format_day(earliest.not_after)}." if earliest else ""
-        paper.line(
+        printer.line(
             f"{len(shown_certificates)} of {plural(len(found.certificates), 'certificate')} expire within {within / 86400:g} days.{later}"
         )
     for sentence in found.missing:
-        paper.line(("Missing: ", "yellow"), sentence)
+        printer.line(("Missing: ", "yellow"), sentence)
 
 
 def _certificate_cells(certificate: Certificate) -> tuple[str, ...]:

@@ -27,10 +27,10 @@ class CheckWatcher:
         colour: str = "auto",
         *,
         wide: bool = False,
-        paper: TextStream | None = None,
+        printer: TextStream | None = None,
         now: Callable[[], float] = time.time,
     ) -> None:
-        self._paper = paper or paper_of_results(colour=colour)
+        self._printer = printer or paper_of_results(colour=colour)
         self._wide = wide
         self._now = now
         self._known: dict[Key, CheckResult] | None = None
@@ -41,7 +41,7 @@ class CheckWatcher:
         current_results = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
         previous_results, self._known, self._trouble = self._known, current_results, ""
         if previous_results is None:
-            checks.text(self._paper, results, simulated=simulated, wide=self._wide)
+            checks.text(self._printer, results, simulated=simulated, wide=self._wide)
             return
         changed_results = [
             result for key, result in current_results.items() if _has_changed(previous_results.get(key), result)
@@ -53,22 +53,22 @@ class CheckWatcher:
         for result in ordered(removed_results):
             self._line(result, "removed", is_current=False)
         if changed_results or removed_results:
-            self._paper.line(f"{self._time()}  Checks: {checks.counts_in_words(results)}")
+            self._printer.line(f"{self._time()}  Checks: {checks.counts_in_words(results)}")
 
     def trouble(self, words: str) -> None:
         """Print once that the clusters could not be read, and why."""
         if words != self._trouble:
             self._trouble = words
-            self._paper.line((f"{self._time()}  {words}", style("failed")))
+            self._printer.line((f"{self._time()}  {words}", style("failed")))
 
     def _line(self, result: CheckResult, what: str, *, is_current: bool = True) -> None:
         vantage = "" if result.vantage == "here" else f" from {result.vantage}"
         heading = (f"{self._time()}  {what}", style(result.status))
         sentence = f"  {result.cluster}{vantage}  {result.id}  {about(result)}"
         if is_current and is_bad(result.status):
-            self._paper.problem(replace(from_check(result), cause=sentence, places=()), heading=heading)
+            self._printer.problem(replace(from_check(result), cause=sentence, places=()), heading=heading)
         else:
-            self._paper.line(heading, sentence)
+            self._printer.line(heading, sentence)
 
     def _time(self) -> str:
         return time_of_day(self._now(), None)

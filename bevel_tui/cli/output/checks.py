@@ -46,28 +46,28 @@ def counts_in_words(results: Iterable[CheckResult], only: Sequence[str] = _ORDER
 
 
 def text(
-    paper: TextStream, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False
+    printer: TextStream, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False
 ) -> None:
     """Print the answer, the table and the problems. `wide` prints each check instead."""
     if wide:
-        _print_all(paper, results, simulated)
+        _print_all(printer, results, simulated)
     else:
-        print_reachability(paper, results)
+        print_reachability(printer, results)
     note = "; simulated clusters" if simulated and not wide else ""
-    paper.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each'}")
+    printer.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each'}")
 
 
-def print_reachability(paper: TextStream, results: Sequence[CheckResult]) -> None:
+def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> None:
     """Print the answer, the Ledger line, the table from the first origin with a failure, and the first problems."""
-    canvas = Canvas(paper.width - 1 if paper.width else 79, unicode=paper.unicode)
+    canvas = Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
     rows_by_origin = list_rows_by_origin(results)
     answer = host_table.draw_answer(rows_by_origin, canvas)
     table = _draw_table(rows_by_origin, canvas)
     for line in answer:
-        paper.line(*line)
-    ledger_line(paper, results)
+        printer.line(*line)
+    ledger_line(printer, results)
     for line in table:
-        paper.line(*line)
+        printer.line(*line)
     room = _SCREEN - len(answer) - len(table)
     problems = host_table.list_check_problems(results)
     shown: list[Problem] = []
@@ -83,9 +83,9 @@ def print_reachability(paper: TextStream, results: Sequence[CheckResult]) -> Non
             if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room or (problem is shown[0] and not evidence):
                 evidence.append(fact)
                 room -= needed
-        paper.problem(replace(problem, evidence=tuple(evidence)))
+        printer.problem(replace(problem, evidence=tuple(evidence)))
     if hidden := len(problems) - len(shown):
-        paper.line((f"  and {plural(hidden, 'more problem')}", "bold"))
+        printer.line((f"  and {plural(hidden, 'more problem')}", "bold"))
 
 
 def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:
@@ -113,36 +113,36 @@ def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list
     return [(), *wrap(canvas, *title), *(lines if rows else ()), ()]
 
 
-def _print_all(paper: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
+def _print_all(printer: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
     width = max((len(result.id) for result in results), default=0)
     for cluster in dict.fromkeys(result.cluster for result in results):
-        paper.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
+        printer.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
         for result in ordered(result for result in results if result.cluster == cluster):
-            _print_result(paper, result, width)
-        paper.line("")
+            _print_result(printer, result, width)
+        printer.line("")
     if cells(results):
-        print_matrix(paper, results)
-        paper.line("")
-    ledger_line(paper, results)
+        print_matrix(printer, results)
+        printer.line("")
+    ledger_line(printer, results)
 
 
-def _print_result(paper: TextStream, result: CheckResult, width: int) -> None:
+def _print_result(printer: TextStream, result: CheckResult, width: int) -> None:
     has_run = result.status != "skipped"
     took = f" ({1000 * result.duration:.0f} ms)" if has_run and result.duration else ""
     vantage = f" [from {result.vantage}]" if result.vantage != "here" else ""
-    heading = (f"{glyph(result.status, unicode=paper.unicode)} {word(result.status):<7}  ", style(result.status))
+    heading = (f"{glyph(result.status, unicode=printer.unicode)} {word(result.status):<7}  ", style(result.status))
     sentence = f"{result.category:<11}{result.id:<{width}}  {about(result)}{vantage}{took}"
     if is_bad(result.status):
-        paper.problem(replace(from_check(result), cause=sentence, places=()), heading=heading, indent=2)
+        printer.problem(replace(from_check(result), cause=sentence, places=()), heading=heading, indent=2)
     else:
-        paper.line("  ", heading, sentence)
+        printer.line("  ", heading, sentence)
         for fact in result.evidence if has_run else ():
-            paper.line((f"    | {fact}", "dim"))
+            printer.line((f"    | {fact}", "dim"))
     if has_run and result.phases:
-        paper.line((f"    | {format_phases(result.phases)}", "dim"))
+        printer.line((f"    | {format_phases(result.phases)}", "dim"))
 
 
-def print_matrix(paper: TextStream, results: Sequence[CheckResult]) -> None:
+def print_matrix(printer: TextStream, results: Sequence[CheckResult]) -> None:
     """Print the table of connections; nothing if no pod has tested. Long cluster names become numbers."""
     matrix = cells(results)
     if not matrix:
@@ -153,27 +153,27 @@ def print_matrix(paper: TextStream, results: Sequence[CheckResult]) -> None:
     numbered = first + 2 + (width + 2) * len(columns) > 100
     heads = [f"[{number}]" for number in range(1, len(columns) + 1)] if numbered else columns
     width = 11 if numbered else width
-    paper.line(("Between the clusters", "bold"))
+    printer.line(("Between the clusters", "bold"))
     if numbered:
-        paper.line("  " + "  ".join(f"{head} {name}" for head, name in zip(heads, columns, strict=True)))
-    paper.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in heads).rstrip())
+        printer.line("  " + "  ".join(f"{head} {name}" for head, name in zip(heads, columns, strict=True)))
+    printer.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in heads).rstrip())
     for row, states in matrix.items():
         spans: list[Span | str] = [f"  {row:<{first}}  "]
         for column in columns:
             state = states.get(column)
-            sign = "" if state is None else f"{glyph(state, unicode=paper.unicode)} {word(state)}"
+            sign = "" if state is None else f"{glyph(state, unicode=printer.unicode)} {word(state)}"
             padded = sign if column == columns[-1] else f"{sign:<{width}}"
             spans.append((padded, style(state) if state else ""))
-        paper.line(*spans)
+        printer.line(*spans)
 
 
-def ledger_line(paper: TextStream, results: Sequence[CheckResult]) -> None:
+def ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
     """Print whether the ledger works; nothing if no node was asked."""
     ledger_result = ledger(results)
     if ledger_result is not None:
         state = choose_ledger_state(ledger_result)
-        sign = (f"{glyph(state, unicode=paper.unicode)} ", style(state))
-        paper.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
+        sign = (f"{glyph(state, unicode=printer.unicode)} ", style(state))
+        printer.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
 
 
 def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, Any]]:

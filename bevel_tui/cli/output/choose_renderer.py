@@ -61,11 +61,11 @@ def results(
     return TextStream(out, wants_colour(colour, out, os.environ if environ is None else environ))
 
 
-def summarise(renderer: Renderer, paper: TextStream, *, next_steps: Sequence[str] = ()) -> None:
+def summarise(renderer: Renderer, printer: TextStream, *, next_steps: Sequence[str] = ()) -> None:
     """Print the summary of a run. With JSON lines there is none, because stdout holds only objects."""
     from bevel_tui.cli.output.summary import write
     from bevel_tui.views.state import RunView
 
     view = getattr(renderer, "view", None)
     if isinstance(view, RunView):
-        write(paper, view, next_steps=next_steps)
+        write(printer, view, next_steps=next_steps)

@@ -40,7 +40,7 @@ def to_json(diagnosis: Diagnosis, *, clusters: list[dict[str, Any]], ledgers: Se
 
 
 def text(
-    paper: TextStream,
+    printer: TextStream,
     diagnosis: Diagnosis,
     *,
     looked_at: str,
@@ -51,21 +51,21 @@ def text(
     if not diagnosis.findings:
         is_certain = all(line.facts.get("answer") == "yes" for line in ledgers)
         headline = ("No problem found.", "green" if is_certain else "") if is_deployed else "Nothing is deployed."
-        paper.line(headline, f" {looked_at}")
+        printer.line(headline, f" {looked_at}")
     groups = _group_equal(diagnosis.roots)
     for number, (problem, roots) in enumerate(groups, start=1):
-        _print_cause(paper, number, problem)
+        _print_cause(printer, number, problem)
         for root in roots:
-            _print_consequences(paper, diagnosis, root, 1)
-        paper.line("")
+            _print_consequences(printer, diagnosis, root, 1)
+        printer.line("")
     for line in ledgers if is_deployed else ():
-        ledger_line(paper, [line])
+        ledger_line(printer, [line])
     if not diagnosis.findings:
         return
     errors = sum(problem.severity == "error" for problem, _ in groups)
     warnings = len(groups) - errors
     folded = len(diagnosis.findings) - len(diagnosis.roots)
-    paper.line(
+    printer.line(
         f"{errors} {_plural_word('root problem', errors)}, {warnings} {_plural_word('warning', warnings)}, "
         f"{folded} {_plural_word('consequence', folded)}. {looked_at}"
     )
@@ -75,14 +75,14 @@ def _plural_word(word: str, count: int) -> str:
     return word if count == 1 else f"{word}s"
 
 
-def _print_cause(paper: TextStream, number: int, problem: Problem) -> None:
-    glyph = _GLYPH[problem.severity] if paper.unicode else "x"
+def _print_cause(printer: TextStream, number: int, problem: Problem) -> None:
+    glyph = _GLYPH[problem.severity] if printer.unicode else "x"
     sign = (f"{glyph} {problem.severity}", _STYLE[problem.severity])
-    paper.line(f"{number}. ", sign, " ", (problem.code, "bold"), f"  {few(problem.places, 3)}")
-    paper.problem(
+    printer.line(f"{number}. ", sign, " ", (problem.code, "bold"), f"  {few(problem.places, 3)}")
+    printer.problem(
         replace(problem, places=problem.places if len(problem.places) > 3 else ()), heading=("  ", ""), indent=1
     )
-    paper.line((f"   more: bevel-tui help {problem.code}", "dim"))
+    printer.line((f"   more: bevel-tui help {problem.code}", "dim"))
 
 
 def _group_equal(roots: Sequence[Finding]) -> list[tuple[Problem, list[Finding]]]:
@@ -94,16 +94,16 @@ def _group_equal(roots: Sequence[Finding]) -> list[tuple[Problem, list[Finding]]
     ]
 
 
-def _print_consequences(paper: TextStream, diagnosis: Diagnosis, finding: Finding, depth: int) -> None:
+def _print_consequences(printer: TextStream, diagnosis: Diagnosis, finding: Finding, depth: int) -> None:
     following = diagnosis.consequences(finding)
-    arrow = "└" if paper.unicode else "-"
+    arrow = "└" if printer.unicode else "-"
     for consequence in following[:_SHOWN]:
-        paper.line(
+        printer.line(
             f"   {'  ' * (depth - 1)}{arrow} {consequence.code} {place(consequence)}: {get_short_cause(consequence)}"
         )
-        _print_consequences(paper, diagnosis, consequence, depth + 1)
+        _print_consequences(printer, diagnosis, consequence, depth + 1)
     if len(following) > _SHOWN:
-        paper.line(f"   {'  ' * (depth - 1)}{arrow} and {len(following) - _SHOWN} more")
+        printer.line(f"   {'  ' * (depth - 1)}{arrow} and {len(following) - _SHOWN} more")
 
 
 def place(finding: Finding) -> str:

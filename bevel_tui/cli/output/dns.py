@@ -26,10 +26,10 @@ from bevel_tui.views.state_labels import style
 JSON_VERSION = 1
 
 
-def print_table(paper: TextStream, states: Sequence[DomainState]) -> None:
+def print_table(printer: TextStream, states: Sequence[DomainState]) -> None:
     """Print the records of each domain, and the current answer of each name server."""
     if not states:
-        paper.line("This network has no gateway, so it needs no DNS records.")
+        printer.line("This network has no gateway, so it needs no DNS records.")
     for state in states:
         ready = (
             ("resolves to its gateway", style("ok"))
@@ -38,22 +38,22 @@ def print_table(paper: TextStream, states: Sequence[DomainState]) -> None:
         )
         kind = "private zone" if any(change.is_private for change in state.changes) else "zone"
         zone = f", {kind} {state.zone}" if state.zone else ""
-        paper.line((state.domain, "bold"), f"  ({state.cluster}, mode {state.mode}{zone}): ", ready)
+        printer.line((state.domain, "bold"), f"  ({state.cluster}, mode {state.mode}{zone}): ", ready)
         if state.records:
             for line in render_domain(state, "table").splitlines():
-                paper.line(f"  {line}")
+                printer.line(f"  {line}")
         for replacement in filter(None, map(describe_replacement, state.changes)):
-            paper.line(f"  {replacement}")
+            printer.line(f"  {replacement}")
         for server, answer in state.servers.items():
-            paper.line((f"  {server} answers: {answer}", "dim"))
+            printer.line((f"  {server} answers: {answer}", "dim"))
         if state.problem:
-            paper.line(f"  waits for {state.problem}")
+            printer.line(f"  waits for {state.problem}")
         if state.hindrance:
-            paper.line((f"  but {state.hindrance}", style("warning")))
-        paper.line("")
+            printer.line((f"  but {state.hindrance}", style("warning")))
+        printer.line("")
     if any(state.records for state in states):
         forms = ", ".join(form for form in FORMS if form != "table")
-        paper.line(("Other formats with -o: ", "dim"), (forms, "dim"))
+        printer.line(("Other formats with -o: ", "dim"), (forms, "dim"))
 
 
 def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:

@@ -11,19 +11,19 @@ from bevel_tui.records.survey import Answer
 from bevel_tui.views.state_labels import glyph, join_words, plural, style, word
 
 
-def text(paper: TextStream, answers: Sequence[Answer]) -> None:
+def text(printer: TextStream, answers: Sequence[Answer]) -> None:
     """Print the answers by topic, each with its remedy if it needs one."""
     width = max((len(answer.subject) for answer in answers), default=0)
     for topic in dict.fromkeys(answer.topic for answer in answers):
-        paper.line((topic, "bold"))
+        printer.line((topic, "bold"))
         for answer in answers:
             if answer.topic != topic:
                 continue
-            sign = (f"{glyph(answer.status, unicode=paper.unicode)} {word(answer.status):<7}  ", style(answer.status))
+            sign = (f"{glyph(answer.status, unicode=printer.unicode)} {word(answer.status):<7}  ", style(answer.status))
             sentence = f"{answer.subject:<{min(width, 30)}}  {answer.summary}"
-            paper.problem(Problem(sentence, answer.remedy or ""), heading=sign, indent=2)
-    paper.line("")
-    paper.line(_conclusion(answers))
+            printer.problem(Problem(sentence, answer.remedy or ""), heading=sign, indent=2)
+    printer.line("")
+    printer.line(_conclusion(answers))
 
 
 def _conclusion(answers: Sequence[Answer]) -> str:

@@ -15,6 +15,6 @@ def show(error: BevelError, stream: TextIO | None = None, *, colour: str = "auto
     from bevel_tui.views.problems import from_error
 
     target = stream if stream is not None else sys.stderr
-    paper = TextStream(target, wants_colour(colour, target, os.environ))
+    printer = TextStream(target, wants_colour(colour, target, os.environ))
     heading = ("warning: ", "yellow") if is_warning else (f"error [{error.code}]: ", "bold red")
-    paper.problem(from_error(error), heading=heading)
+    printer.problem(from_error(error), heading=heading)

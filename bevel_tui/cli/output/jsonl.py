@@ -17,8 +17,8 @@ class JsonLines(Renderer):
     """Writes every event as a JSON object."""
 
     def __init__(self, stdout: TextIO) -> None:
-        self._paper = TextStream(stdout)
+        self._printer = TextStream(stdout)
 
     def handle(self, event: AnyEvent) -> None:
         """Print an event as one line."""
-        self._paper.raw(json.dumps(event.model_dump(mode="json"), separators=(",", ":")))
+        self._printer.raw(json.dumps(event.model_dump(mode="json"), separators=(",", ":")))

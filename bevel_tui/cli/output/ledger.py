@@ -30,15 +30,15 @@ def to_data(entry: LedgerBlock | LedgerTransaction | NodeHeight) -> dict[str, An
     return {"type": kinds[type(entry)], **asdict(entry)}
 
 
-def write_start(paper: TextStream, network: str, platform: str) -> None:
+def write_start(printer: TextStream, network: str, platform: str) -> None:
     """Write the first JSON line, which has the version."""
     start = {"type": "ledger-started", "version": JSON_VERSION, "network": network, "platform": platform}
-    paper.raw(json.dumps(start, separators=(",", ":")))
+    printer.raw(json.dumps(start, separators=(",", ":")))
 
 
-def write_data(paper: TextStream, entry: LedgerBlock | NodeHeight) -> None:
+def write_data(printer: TextStream, entry: LedgerBlock | NodeHeight) -> None:
     """Write an entry as a JSON line."""
-    paper.raw(json.dumps(to_data(entry), separators=(",", ":")))
+    printer.raw(json.dumps(to_data(entry), separators=(",", ":")))
 
 
 def to_document(view: LedgerView, network: str, platform: str) -> str:
@@ -53,7 +53,7 @@ def to_document(view: LedgerView, network: str, platform: str) -> str:
     return json.dumps(document, indent=2)
 
 
-def write_heights(paper: TextStream, view: LedgerView) -> None:
+def write_heights(printer: TextStream, view: LedgerView) -> None:
     """Write one line for each node."""
     rows = []
     for height in view.heights.values():
@@ -65,30 +65,30 @@ def write_heights(paper: TextStream, view: LedgerView) -> None:
         names = "".join(
             f"{clean(text):<{width}}  " for text, width in zip((node, place, channel), widths, strict=True) if width
         )
-        sign = f"{glyph(state, unicode=paper.unicode)} {word(state)}"
-        paper.line(f"  {names}", (f"{sign:<9}", style(state)), f" {words}")
+        sign = f"{glyph(state, unicode=printer.unicode)} {word(state)}"
+        printer.line(f"  {names}", (f"{sign:<9}", style(state)), f" {words}")
 
 
-def write_block(paper: TextStream, block: LedgerBlock) -> None:
+def write_block(printer: TextStream, block: LedgerBlock) -> None:
     """Write a block, and a line for each of its transactions."""
     time = "" if block.time is None else f"{time_of_day(block.time, None)}  "
-    paper.line((time, "dim"), (describe_block(block), "bold" if block.transactions else ""))
+    printer.line((time, "dim"), (describe_block(block), "bold" if block.transactions else ""))
     for transaction in block.transactions:
         result = describe_result(transaction)
         name = f"{transaction.id}  " if transaction.id else ""
-        paper.line(f"  {name}{transaction.kind}", (f"  {result}" if result else "", "yellow"))
+        printer.line(f"  {name}{transaction.kind}", (f"  {result}" if result else "", "yellow"))
 
 
-def write_problem(paper: TextStream, height: NodeHeight) -> None:
+def write_problem(printer: TextStream, height: NodeHeight) -> None:
     """Write a node that cannot be read any more."""
     text = f"{height.node} of {height.organization} in {height.cluster}: {height.problem}"
-    paper.line((f"{glyph('failed', unicode=paper.unicode)} ", style("failed")), text)
+    printer.line((f"{glyph('failed', unicode=printer.unicode)} ", style("failed")), text)
 
 
-def write_entry(paper: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
+def write_entry(printer: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
     """Write an opened block or transaction."""
     for line in list_details(entry):
-        paper.line(*line, hang=len(line[0][0]))
+        printer.line(*line, hang=len(line[0][0]))
 
 
 def to_result_document(result: ContractResult) -> str:
@@ -96,7 +96,7 @@ def to_result_document(result: ContractResult) -> str:
     return json.dumps({"version": JSON_VERSION, "type": "contract-result", **asdict(result)}, indent=2)
 
 
-def write_contract_result(paper: TextStream, result: ContractResult) -> None:
+def write_contract_result(printer: TextStream, result: ContractResult) -> None:
     """Write the result of a contract's deployment or transaction."""
     for line in list_contract_result(result):
-        paper.line(*line, hang=len(line[0][0]))
+        printer.line(*line, hang=len(line[0][0]))

@@ -55,7 +55,7 @@ class LineRenderer(Renderer):
     """Prints events to `stderr`. `zone` is the time zone of the times (None: the machine's)."""
 
     def __init__(self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None) -> None:
-        self._paper = TextStream(stderr, colour)
+        self._printer = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
         self._width = 0
@@ -118,7 +118,7 @@ class LineRenderer(Renderer):
     def _line(self, time: float, cluster: str, label: Span, text: str) -> None:
         self._spoken = max(self._spoken, time)
         time_text = time_of_day(time, self._zone)
-        self._paper.line(
+        self._printer.line(
             (time_text, "dim"),
             f"  {cluster:<{self._width}}  ",
             (f"{label[0]:<9}", label[1]),
@@ -128,7 +128,7 @@ class LineRenderer(Renderer):
 
     def _more(self, text: str, kind: str = "") -> None:
         """Print another line about the same fact."""
-        self._paper.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
+        self._printer.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
 
     @staticmethod
     def _state(state: str) -> Span:

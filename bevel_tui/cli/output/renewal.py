@@ -7,9 +7,9 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.views.renewal import describe_renewal
 
 
-def line(paper: TextStream, one: Renewal, *, as_json: bool) -> None:
+def line(printer: TextStream, one: Renewal, *, as_json: bool) -> None:
     """One line."""
     if as_json:
-        paper.raw(one.model_dump_json())
+        printer.raw(one.model_dump_json())
     else:
-        paper.line(*describe_renewal(one))
+        printer.line(*describe_renewal(one))

@@ -59,7 +59,7 @@ def is_short(view: RunView) -> bool:
 
 
 def write(
-    paper: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
+    printer: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
 ) -> None:
     """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(finished))
@@ -71,11 +71,11 @@ def write(
         changes,
         _Section(
             "Ledger",
-            [f"{glyph(choose_ledger_state(proof), unicode=paper.unicode)} {proof.summary}"]
+            [f"{glyph(choose_ledger_state(proof), unicode=printer.unicode)} {proof.summary}"]
             if (proof := ledger(view.checks))
             else [],
         ),
-        _Section("Hosts", _describe_names(view, paper)),
+        _Section("Hosts", _describe_names(view, printer)),
         _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
         warnings,
         addresses,
@@ -87,15 +87,15 @@ def write(
             while len(section.entries) > fewest and sum(each.count_rows() for each in sections) > _ROWS:
                 section.entries.pop()
                 section.cut += 1
-    paper.line(*describe_verdict(paper, view, finished))
+    printer.line(*describe_verdict(printer, view, finished))
     for section in sections:
         for number, line in enumerate(section.list_lines()):
-            paper.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
+            printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
 
 
-def _describe_names(view: RunView, paper: TextStream) -> list[str]:
+def _describe_names(view: RunView, printer: TextStream) -> list[str]:
     state, sentence = state_answer(list_rows_by_origin(view.checks))
-    return [f"{glyph(state, unicode=paper.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
+    return [f"{glyph(state, unicode=printer.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
 
 
 def _describe_simulation(view: RunView) -> list[str]:

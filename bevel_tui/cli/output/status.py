@@ -20,51 +20,51 @@ from bevel_tui.views.state_labels import few, glyph, plural, style, word
 JSON_VERSION = 1
 
 
-def text(paper: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> None:
+def text(printer: TextStream, found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> None:
     """The verdict on each ledger, then a block for each cluster with a row for each organization. The last line counts the problems."""
     works = list_ledger_lines(snapshot)
     for name, platform in zip(found.networks, found.platforms, strict=True):
         if name in found.stopped:
-            paper.line("Network ", (name, "bold"), f" ({platform}) is stopped, and its data is kept")
-            paper.line(f"  To resume it: bevel-tui deploy {name}")
-            paper.line(f"  To delete its data: bevel-tui destroy {name} --purge-data")
+            printer.line("Network ", (name, "bold"), f" ({platform}) is stopped, and its data is kept")
+            printer.line(f"  To resume it: bevel-tui deploy {name}")
+            printer.line(f"  To delete its data: bevel-tui destroy {name} --purge-data")
             continue
-        paper.line("Network ", (name, "bold"), f" ({platform})")
-        ledger_line(paper, [result for result in works if result.target == name])
+        printer.line("Network ", (name, "bold"), f" ({platform})")
+        ledger_line(printer, [result for result in works if result.target == name])
         for network in snapshot.networks:
             for loss in list_node_losses(snapshot, network) if network.name == name else ():
-                paper.line(("Risk", "bold"), "    ", str(loss), hang=8)
+                printer.line(("Risk", "bold"), "    ", str(loss), hang=8)
     if not found.networks:
-        paper.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
+        printer.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
     rows = [row for cluster in found.clusters for row in cluster.organizations]
     width = max((len(_organization_name(row)) for row in rows), default=0)
     for cluster in found.clusters:
-        paper.line("")
-        paper.line(
-            (cluster.cluster, "bold"), "  ", _state_span(paper, cluster.state, 0), f"  {_cluster_facts(cluster)}"
+        printer.line("")
+        printer.line(
+            (cluster.cluster, "bold"), "  ", _state_span(printer, cluster.state, 0), f"  {_cluster_facts(cluster)}"
         )
         for row in cluster.organizations:
             cells = f"{_share_text(row.pods, 'pods')}  {_share_text(row.releases, 'releases')}"
             line = f"  {cells}  {ledger(row)}".rstrip()
-            paper.line(f"  {_organization_name(row):<{width}}  ", _state_span(paper, row.state, 9), line)
+            printer.line(f"  {_organization_name(row):<{width}}  ", _state_span(printer, row.state, 9), line)
     errors = sum(finding.severity == "error" for finding in diagnosis.roots)
     warnings = sum(finding.severity == "warning" for finding in diagnosis.roots)
-    paper.line("")
+    printer.line("")
     for summary in list_unchecked(snapshot):
-        paper.line(f"Not checked: {summary}.")
+        printer.line(f"Not checked: {summary}.")
     for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
-        paper.line(advisories)
+        printer.line(advisories)
     for network_name, corrections in _list_corrections(snapshot).items():
         names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
-        paper.line(
+        printer.line(
             f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network_name} --corrections"
         )
     if errors or warnings:
-        paper.line(
+        printer.line(
             f"{plural(errors, 'problem')}, {plural(warnings, 'warning')}. Causes and remedies: bevel-tui diagnose"
         )
     else:
-        paper.line("No problem found.")
+        printer.line("No problem found.")
 
 
 def to_json(found: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
@@ -138,8 +138,8 @@ def _share_text(pair: tuple[int, int], what: str) -> str:
     return f"{f'{pair[0]}/{pair[1]}':>5} {what}" if pair[1] else f"{'-':>5} {what}"
 
 
-def _state_span(paper: TextStream, state: str, width: int) -> tuple[str, str]:
-    return f"{glyph(state, unicode=paper.unicode)} {word(state):<{width}}", style(state)
+def _state_span(printer: TextStream, state: str, width: int) -> tuple[str, str]:
+    return f"{glyph(state, unicode=printer.unicode)} {word(state):<{width}}", style(state)
 
 
 def _cluster_facts(cluster: ClusterRow) -> str:

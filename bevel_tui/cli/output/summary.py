@@ -23,7 +23,7 @@ from bevel_tui.views.state_labels import Span, clean, few, glyph, plural, style,
 from bevel_tui.views.time_formats import duration
 
 
-def write(paper: TextStream, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
+def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
     """Print the summary of a finished run. `next_steps` are commands.
 
     `is_short`: print only what went wrong, each cause once. Otherwise the summary has every step, endpoint and time.
@@ -32,129 +32,129 @@ def write(paper: TextStream, view: RunView, *, next_steps: Sequence[str] = (), i
     if finished is None:
         return
     if is_short:
-        paper.line(*describe_verdict(paper, view, finished))
-        _print_failures(paper, view, finished)
-        _print_missing_records(paper, view)
+        printer.line(*describe_verdict(printer, view, finished))
+        _print_failures(printer, view, finished)
+        _print_missing_records(printer, view)
         if any(check.status == "failed" for check in view.checks):
-            paper.line("")
-            checks.print_reachability(paper, view.checks)
-        _print_next_steps(paper, next_steps)
+            printer.line("")
+            checks.print_reachability(printer, view.checks)
+        _print_next_steps(printer, next_steps)
         return
-    _print_headline(paper, view, finished)
-    _print_failed_steps(paper, view, finished)
-    _print_missing_records(paper, view)
-    _print_endpoints(paper, finished, simulated=bool(view.simulated))
+    _print_headline(printer, view, finished)
+    _print_failed_steps(printer, view, finished)
+    _print_missing_records(printer, view)
+    _print_endpoints(printer, finished, simulated=bool(view.simulated))
     if view.checks:
-        paper.line("")
-        ledger_line(paper, view.checks)
-        paper.line(("Checks", "bold"), f"  {counts_in_words(view.checks)}")
+        printer.line("")
+        ledger_line(printer, view.checks)
+        printer.line(("Checks", "bold"), f"  {counts_in_words(view.checks)}")
         for problem in list_check_problems(view.checks):
-            paper.problem(problem, indent=2)
+            printer.problem(problem, indent=2)
         if any(state != "skipped" for row in cells(view.checks).values() for state in row.values()):
-            paper.line("")
-            checks.print_matrix(paper, view.checks)
-    _print_times(paper, view, finished)
-    _print_next_steps(paper, next_steps)
+            printer.line("")
+            checks.print_matrix(printer, view.checks)
+    _print_times(printer, view, finished)
+    _print_next_steps(printer, next_steps)
 
 
 def closing(
-    paper: TextStream, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
+    printer: TextStream, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
 ) -> None:
     """Print a short summary after a full screen has closed: the result, the files, and the next commands."""
-    write(paper, view, is_short=True)
+    write(printer, view, is_short=True)
     for name, path in (("Preset", preset), ("Report", report and report / "report.html")):
         if path is not None:
-            paper.line((f"{name:<8}", "bold"), str(path))
-    _print_next_steps(paper, lines(steps))
+            printer.line((f"{name:<8}", "bold"), str(path))
+    _print_next_steps(printer, lines(steps))
 
 
-def _print_missing_records(paper: TextStream, view: RunView) -> None:
+def _print_missing_records(printer: TextStream, view: RunView) -> None:
     """Repeat the DNS records that somebody has to create. The messages about them are out of sight by now."""
     for event in view.list_missing_domains():
         if event.mode == "manual":
-            paper.line("")
+            printer.line("")
             note = " (simulated: you do not need to create them)" if view.simulated else ""
-            paper.line(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
+            printer.line(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
             for record in event.records:
-                paper.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
+                printer.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
 
 
-def _print_next_steps(paper: TextStream, next_steps: Sequence[str]) -> None:
+def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:
     if next_steps:
-        paper.line("")
-        paper.line(("Next", "bold"))
+        printer.line("")
+        printer.line(("Next", "bold"))
         for step in next_steps:
-            paper.line(f"  {step}")
+            printer.line(f"  {step}")
 
 
-def describe_verdict(paper: TextStream, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
+def describe_verdict(printer: TextStream, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
     """The sign and the sentence that begin every summary."""
     state, sentence = state_result(view, finished)
-    return (f"{glyph(state, unicode=paper.unicode)} ", style(state)), (sentence, "bold")
+    return (f"{glyph(state, unicode=printer.unicode)} ", style(state)), (sentence, "bold")
 
 
-def _print_headline(paper: TextStream, view: RunView, finished: RunFinished) -> None:
-    paper.line(*describe_verdict(paper, view, finished))
+def _print_headline(printer: TextStream, view: RunView, finished: RunFinished) -> None:
+    printer.line(*describe_verdict(printer, view, finished))
     if view.simulated:
-        paper.line(f"  simulated clusters: {', '.join(view.simulated)}; no containers were started")
+        printer.line(f"  simulated clusters: {', '.join(view.simulated)}; no containers were started")
     placeholders = [s.label for s in view.steps.values() if s.applied is not None and s.applied.stand_in]
     if placeholders:
         names = few(tuple(dict.fromkeys(placeholders)), 4)
-        paper.line(f"  placeholder charts: {plural(len(placeholders), 'release')}, named {names}")
+        printer.line(f"  placeholder charts: {plural(len(placeholders), 'release')}, named {names}")
 
 
-def _print_failures(paper: TextStream, view: RunView, finished: RunFinished) -> None:
+def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     for problem in list_run_problems(view):
-        paper.line("")
-        paper.problem(problem)
+        printer.line("")
+        printer.problem(problem)
     if view.steps and finished.outcome not in ("ok", "unreachable"):
-        paper.line("")
-        paper.line(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
+        printer.line("")
+        printer.line(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
 
 
-def _print_failed_steps(paper: TextStream, view: RunView, finished: RunFinished) -> None:
+def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     """The form of `-o plain`, which scripts search: each failed step, then ``cause:`` and ``remedy:``."""
     failed = [step for step in view.steps.values() if step.state in BAD]
     heading = ("  cause:  ", "")
     for step in failed:
-        sign = (f"{glyph(step.state, unicode=paper.unicode)} ", style(step.state))
-        paper.line("")
-        paper.line(
+        sign = (f"{glyph(step.state, unicode=printer.unicode)} ", style(step.state))
+        printer.line("")
+        printer.line(
             sign, (f"{step.cluster}/{view.name(step)}", "bold"), f"  {word(step.state)} after {duration(step.duration)}"
         )
         for problem in list_step_problems(step):
-            paper.problem(replace(problem, cause=_add_code(problem), places=()), heading=heading, evidence=False)
+            printer.problem(replace(problem, cause=_add_code(problem), places=()), heading=heading, evidence=False)
             for fact in problem.evidence:
-                paper.line((f"  detail: {fact}", "dim"), hang=10)
+                printer.line((f"  detail: {fact}", "dim"), hang=10)
     if finished.error and not failed and finished.outcome != "interrupted":  # the user knows the cause
         problem = from_run(finished)
-        paper.line("")
-        paper.problem(replace(problem, cause=_add_code(problem)), heading=heading)
+        printer.line("")
+        printer.problem(replace(problem, cause=_add_code(problem)), heading=heading)
     unfinished = [step for step in view.steps.values() if step.state in ("skipped", "cancelled")]
     if unfinished and finished.exit_code != 0:
-        paper.line("")
-        paper.line(f"  not started or not finished: {plural(len(unfinished), 'step')}")
+        printer.line("")
+        printer.line(f"  not started or not finished: {plural(len(unfinished), 'step')}")
 
 
 def _add_code(problem: Problem) -> str:
     return f"{problem.cause} [{problem.code}]" if problem.code else problem.cause
 
 
-def _print_endpoints(paper: TextStream, finished: RunFinished, *, simulated: bool) -> None:
+def _print_endpoints(printer: TextStream, finished: RunFinished, *, simulated: bool) -> None:
     if not finished.endpoints or finished.outcome not in ("ok", "unreachable"):
         return  # the addresses of a failed deployment are not useful
-    paper.line("")
-    paper.line(("Endpoints", "bold"), "  (simulated: your DNS does not know these names)" if simulated else "")
+    printer.line("")
+    printer.line(("Endpoints", "bold"), "  (simulated: your DNS does not know these names)" if simulated else "")
     # groups keep the rows short enough for 80 columns
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
         owned_endpoints = [e for e in finished.endpoints if (e.cluster, e.organization) == owner]
         inside = "" if any(e.exposed for e in owned_endpoints) else " (inside the cluster only)"
-        paper.line(f"  {clean(owner[0])}, {clean(owner[1])}{inside}")
+        printer.line(f"  {clean(owner[0])}, {clean(owner[1])}{inside}")
         rows = [
             (clean(_short_id(e.id, e.cluster)), clean(e.url), "" if e.exposed or inside else "(inside only)")
             for e in owned_endpoints
         ]
-        table(paper, [tuple(filter(None, row)) for row in rows], indent=4)
+        table(printer, [tuple(filter(None, row)) for row in rows], indent=4)
 
 
 def _short_id(id_: str, cluster: str) -> str:
@@ -163,7 +163,7 @@ def _short_id(id_: str, cluster: str) -> str:
     return "/".join(parts[-2:])
 
 
-def table(paper: TextStream, rows: Sequence[Sequence[str]], *, indent: int = 2) -> None:
+def table(printer: TextStream, rows: Sequence[Sequence[str]], *, indent: int = 2) -> None:
     """Print columns that are as wide as their widest cell. The last column has no limit."""
     from rich.cells import cell_len, set_cell_size
 
@@ -172,18 +172,18 @@ def table(paper: TextStream, rows: Sequence[Sequence[str]], *, indent: int = 2) 
     widths = [max(cell_len(row[i]) for row in rows) for i in range(min(map(len, rows)))]
     for row in rows:
         cells = [set_cell_size(cell, width) for cell, width in zip(row[:-1], widths, strict=False)]
-        paper.line(" " * indent + "  ".join([*cells, row[-1]]))
+        printer.line(" " * indent + "  ".join([*cells, row[-1]]))
 
 
-def _print_times(paper: TextStream, view: RunView, finished: RunFinished) -> None:
+def _print_times(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     if not view.steps or not finished.duration:
         return
-    paper.line("")
+    printer.line("")
     path = finished.critical_path
     over = f" (critical path: {duration(path)})" if path else ""
-    paper.line(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
+    printer.line(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
     slowest = sorted((s for s in view.steps.values() if s.state == "ok"), key=lambda s: -s.duration)[:3]
     if slowest and slowest[0].duration >= 1:
         for number, step in enumerate(slowest):
             label = "longest:" if not number else ""
-            paper.line(f"        {label:<8} {step.cluster}/{step.label} {duration(step.duration)}")
+            printer.line(f"        {label:<8} {step.cluster}/{step.label} {duration(step.duration)}")

@@ -33,7 +33,7 @@ def _list_closed_nodes(endpoints: Iterable[Endpoint]) -> list[tuple[Endpoint, st
 def _read_peers(look: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:
     """Each node that has answered, its id, and the ids of its peers."""
     for endpoint, host in _list_closed_nodes(endpoints):
-        answers = () if look.sight is None else look.sight.answers(host, ADMINISTRATION_PORT)
+        answers = () if look.probe_log is None else look.probe_log.answers(host, ADMINISTRATION_PORT)
         if match := next(filter(None, map(_ANSWER.fullmatch, answers)), None):
             yield endpoint, match["own"], [peer for peer in match["peers"].split(",") if peer]
 

@@ -57,7 +57,7 @@ def _find_finalized_blocks(look: PodReport, endpoints: Sequence[Endpoint]) -> It
     """The newest finalized blocks of all nodes that report them."""
     for endpoint in with_health(endpoints):
         host, port = health_address(endpoint)
-        for answer in look.sight.answers(host, port) if look.sight is not None else ():
+        for answer in look.probe_log.answers(host, port) if look.probe_log is not None else ():
             answer_fields = dict(part.split("=", 1) for part in answer.split(";")[1:] if "=" in part)
             if answer_fields.get("first"):
                 block_time = (
@@ -157,9 +157,9 @@ def _judge_node(look: PodReport, endpoint: Endpoint, others: int) -> CheckResult
             command=_make_logs_command(look, endpoint) if code else None,
         )  # fmt: skip
 
-    if look.sight is None:
+    if look.probe_log is None:
         return result("skipped", f"not checked: {look.skipped}")
-    answers = look.sight.answers(host, port)
+    answers = look.probe_log.answers(host, port)
     if answers and all(answer == NO_PROGRAM for answer in answers):
         return result("skipped", "not tested: the test pod's image does not include curl")
     node_health = next((health for health in map(_parse_health, answers) if health is not None), None)

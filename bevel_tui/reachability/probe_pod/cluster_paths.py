@@ -93,16 +93,16 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQu
 
 
 def find_troubles(
-    asked: Sequence[HostQuestion], sight: ProbeLog, here: LocalResults
+    asked: Sequence[HostQuestion], probe_log: ProbeLog, here: LocalResults
 ) -> tuple[list[PodFailure], list[str]]:
     """The failures on one path, and notes about harmless differences."""
     wrong: list[PodFailure] = []
     remarks: list[str] = []
-    closed = {(port, address) for (_, port, address), state in sight.tcp.items() if state != "open"}
+    closed = {(port, address) for (_, port, address), state in probe_log.tcp.items() if state != "open"}
     for question in asked:
         host = question.host
         expected_addresses = {normalize_address(address) for address in here.addresses.get(host, ())}
-        names_inside = sight.names.get(host)
+        names_inside = probe_log.names.get(host)
         if names_inside is None:
             wrong.append(PodFailure(f"unanswered {host}", f"{host}: the pod did not report a result"))
             continue
@@ -113,12 +113,12 @@ def find_troubles(
             not is_ip(host) and {normalize_address(address) for address in names_inside} - expected_addresses
         )
         opened = True
-        for (of, port, address), state in sight.tcp.items():
+        for (of, port, address), state in probe_log.tcp.items():
             if of == host and state != "open":
                 opened = False
                 address_and_port = f"{address}:{port}"
                 wrong.append(PodFailure(f"tcp {address_and_port}", f"{address_and_port} ({host}): {_WORDS[state]}"))
-        for (of, port, address), served_certificate in sight.tls.items():
+        for (of, port, address), served_certificate in probe_log.tls.items():
             expected = here.certificates.get((of, port))
             if (port, address) in closed:
                 continue  # said once, of the port
@@ -149,7 +149,7 @@ class PodReport:
     """The result of one cluster's pod, or the reason for its absence (`skipped`). Remedies use `context`."""
 
     cluster: str
-    sight: ProbeLog | None = None
+    probe_log: ProbeLog | None = None
     skipped: str = ""
     remedy: str | None = None
     took: float = 0.0
@@ -172,11 +172,11 @@ def judge(
     """
     troubles_by_path: dict[tuple[str, str], tuple[list[PodFailure], list[str]]] = {}
     for look in looks:
-        if look.sight is not None:
+        if look.probe_log is not None:
             for to, cluster_questions in asked.items():
                 if cluster_questions:
                     troubles_by_path[look.cluster, to] = find_troubles(
-                        cluster_questions, look.sight, here.get(to, LocalResults())
+                        cluster_questions, look.probe_log, here.get(to, LocalResults())
                     )
     reported_looks = [look for look in looks if only is None or look.cluster == only]
     paths = []
@@ -184,8 +184,8 @@ def judge(
         for to, cluster_questions in asked.items():
             local = here.get(to, LocalResults())
             path = _judge_path(look, to, troubles_by_path, looks, local)
-            if look.sight is not None:
-                facts = describe_hosts(cluster_questions, look.sight, local.ports, local.certificates)
+            if look.probe_log is not None:
+                facts = describe_hosts(cluster_questions, look.probe_log, local.ports, local.certificates)
                 path = path.model_copy(update={"facts": facts})
             paths.append(path)
     return [*(_judge_pod(look) for look in reported_looks), *paths]
@@ -193,20 +193,20 @@ def judge(
 
 def may_heal(look: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
     """Whether another attempt can help: the pod has a failure that this machine does not have."""
-    if look.sight is None:
+    if look.probe_log is None:
         return False
     return any(
         trouble.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
         for to, cluster_questions in asked.items()
         if cluster_questions
-        for trouble in find_troubles(cluster_questions, look.sight, here.get(to, LocalResults()))[0]
+        for trouble in find_troubles(cluster_questions, look.probe_log, here.get(to, LocalResults()))[0]
     )
 
 
 def _judge_pod(look: PodReport) -> CheckResult:
     target = f"a pod in namespace {look.namespace}" if look.namespace else "a pod"
     evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in look.policies)
-    if look.sight is None:
+    if look.probe_log is None:
         return _new_result(
             POD, look.cluster, target, "skipped", look.skipped, look, remedy=look.remedy, evidence=evidence
         )
@@ -222,7 +222,7 @@ def _judge_path(
     here: LocalResults,
 ) -> CheckResult:
     target = f"{look.cluster} -> {to}"
-    if look.sight is None:
+    if look.probe_log is None:
         return _new_result(PATH, to, target, "skipped", f"not checked: {look.skipped}", look)
     if (look.cluster, to) not in troubles_by_path:
         reason = here.problems[0].summary if here.problems else "the cluster exposes no endpoints"

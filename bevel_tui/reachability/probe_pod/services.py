@@ -78,7 +78,7 @@ def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int]
 def _judge_endpoint(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
     verdict = (
         AnswerVerdict("skipped", f"not checked: {look.skipped}")
-        if look.sight is None
+        if look.probe_log is None
         else _read_answers(look, endpoint, probes)
     )
     remedy = None
@@ -95,11 +95,11 @@ def _judge_endpoint(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> C
 
 
 def _read_answers(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
-    host, port, sight = endpoint.host, endpoint.port, look.sight
+    host, port, probe_log = endpoint.host, endpoint.port, look.probe_log
     service_and_port = f"{endpoint.service.partition('.')[0]}:{port}"
-    if sight is None or not sight.names.get(host):
+    if probe_log is None or not probe_log.names.get(host):
         return AnswerVerdict("failed", f"pods in {look.cluster} cannot resolve {host}", "protocol-backend")
-    tried = {address: state for (of, on, address), state in sight.tcp.items() if (of, on) == (host, port)}
+    tried = {address: state for (of, on, address), state in probe_log.tcp.items() if (of, on) == (host, port)}
     if "open" not in tried.values():
         problem = next(
             (_WORDS[state] for state in tried.values() if state != "open"), "the pod did not report a result"
@@ -111,7 +111,7 @@ def _read_answers(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> Ans
             )
         return AnswerVerdict("failed", f"no response from {service_and_port}: {problem}", "protocol-backend")
     if endpoint.over_tls:
-        certificates = [certificate for (of, on, _), certificate in sight.tls.items() if (of, on) == (host, port)]
+        certificates = [certificate for (of, on, _), certificate in probe_log.tls.items() if (of, on) == (host, port)]
         if certificates and all(certificate in (None, TIMED_OUT) for certificate in certificates):
             problem_text = "timed out during the TLS handshake" if TIMED_OUT in certificates else "does not use TLS"
             return AnswerVerdict(
@@ -120,7 +120,7 @@ def _read_answers(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> Ans
         return AnswerVerdict(
             "ok", f"{service_and_port} responds to pods in {look.cluster}{' over TLS' if certificates else ''}"
         )
-    answers = sight.answers(host, port)
+    answers = probe_log.answers(host, port)
     probe = probes.get(endpoint.probe)
     if probe is None or (answers and all(answer == NO_PROGRAM for answer in answers)):
         return AnswerVerdict("ok", f"{service_and_port} accepts connections from pods in {look.cluster}")

@@ -43,10 +43,14 @@ async def _set_node_condition(site: Site, kind: str, state: str, reason: str, me
     old_conditions = list(get_status(node).get("conditions") or ())
     entry = {"type": kind, "status": state, "reason": reason, "message": message, "lastTransitionTime": timestamp()}
     new_conditions = [*(c for c in old_conditions if c["type"] != kind), entry]
-    await site.hands.patch("Node", None, name, {"status": {"conditions": new_conditions}}, subresource="status")
+    await site.cluster_writer.patch(
+        "Node", None, name, {"status": {"conditions": new_conditions}}, subresource="status"
+    )
 
     async def heal() -> None:
-        await site.hands.patch("Node", None, name, {"status": {"conditions": old_conditions}}, subresource="status")
+        await site.cluster_writer.patch(
+            "Node", None, name, {"status": {"conditions": old_conditions}}, subresource="status"
+        )
 
     return heal
 
@@ -55,11 +59,11 @@ async def cordoned(site: Site, server: SimulatedCluster | None, target: str) -> 
     """Cordon every node (kubectl cordon)."""
     names = [node["metadata"]["name"] for node in site.view.all("Node")]
     for name in names:
-        await site.hands.patch("Node", None, name, {"spec": {"unschedulable": True}})
+        await site.cluster_writer.patch("Node", None, name, {"spec": {"unschedulable": True}})
 
     async def heal() -> None:
         for name in names:
-            await site.hands.patch("Node", None, name, {"spec": {"unschedulable": None}})
+            await site.cluster_writer.patch("Node", None, name, {"spec": {"unschedulable": None}})
 
     return heal
 
@@ -103,7 +107,7 @@ async def no_storage_class(site: Site, server: SimulatedCluster | None, target: 
 
     async def mark(value: str) -> None:
         for name in names:
-            await site.hands.patch("StorageClass", None, name, {"metadata": {"annotations": {key: value}}})
+            await site.cluster_writer.patch("StorageClass", None, name, {"metadata": {"annotations": {key: value}}})
 
     await mark("false")
 
@@ -130,7 +134,7 @@ async def cluster_dns(site: Site, server: SimulatedCluster | None, target: str) 
     await site.client.create(deployment)
 
     async def heal() -> None:
-        await site.hands.patch("Deployment", "kube-system", "coredns", {"spec": {"replicas": 1}})
+        await site.cluster_writer.patch("Deployment", "kube-system", "coredns", {"spec": {"replicas": 1}})
 
     return heal
 

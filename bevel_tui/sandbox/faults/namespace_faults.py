@@ -96,14 +96,14 @@ async def pod_security(site: Site, server: SimulatedCluster | None, target: str)
 
     async def label(space: MutableObject) -> None:
         spaces.append(space["metadata"]["name"])
-        await site.hands.patch("Namespace", None, spaces[-1], {"metadata": {"labels": {key: "restricted"}}})
+        await site.cluster_writer.patch("Namespace", None, spaces[-1], {"metadata": {"labels": {key: "restricted"}}})
 
     stop = _act_on_each(site, target, "Namespace", label)
 
     async def heal() -> None:
         await stop()
         for name in spaces:
-            await site.hands.patch("Namespace", None, name, {"metadata": {"labels": {key: None}}})
+            await site.cluster_writer.patch("Namespace", None, name, {"metadata": {"labels": {key: None}}})
 
     return heal
 
@@ -198,7 +198,7 @@ async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -
             ["PersistentVolumeClaim"],
             lambda: get_status(_find_live_object(site, claim)).get("phase") == "Bound",
         )
-        await site.hands.patch(
+        await site.cluster_writer.patch(
             "PersistentVolumeClaim",
             meta["namespace"],
             meta["name"],
@@ -224,14 +224,16 @@ async def service_selector(site: Site, server: SimulatedCluster | None, target: 
         selector = service["spec"].get("selector") or {}
         old_selectors.append((meta["namespace"], meta["name"], dict(selector)))
         mistyped = {**dict.fromkeys(selector), "mistyped": "yes"}
-        await site.hands.patch("Service", meta["namespace"], meta["name"], {"spec": {"selector": mistyped}})
+        await site.cluster_writer.patch("Service", meta["namespace"], meta["name"], {"spec": {"selector": mistyped}})
 
     stop = _act_on_each(site, target, "Service", turn)
 
     async def heal() -> None:
         await stop()
         for namespace, name, selector in old_selectors:
-            await site.hands.patch("Service", namespace, name, {"spec": {"selector": {**selector, "mistyped": None}}})
+            await site.cluster_writer.patch(
+                "Service", namespace, name, {"spec": {"selector": {**selector, "mistyped": None}}}
+            )
 
     return heal
 

@@ -38,7 +38,7 @@ class GatewayController:
                 for route in read_routes(kind, site.view.all(kind)):
                     reason = judge_route(site.view, route)
                     condition = {"type": "Accepted", "status": str(reason == "Accepted"), "reason": reason}
-                    await site.hands.status(route.object, {"parents": [{"conditions": [condition]}]})
+                    await site.cluster_writer.status(route.object, {"parents": [{"conditions": [condition]}]})
 
 
 async def _assign_address(site: Site, gateway: Object) -> None:
@@ -46,9 +46,11 @@ async def _assign_address(site: Site, gateway: Object) -> None:
     if service is None:
         metadata = {"name": get_name(gateway), "namespace": get_namespace(gateway)}
         spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
-        await site.hands.create({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
+        await site.cluster_writer.create({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
     else:
-        await site.hands.status(gateway, {"addresses": [{"value": each} for each in balancer_addresses(service)]})
+        await site.cluster_writer.status(
+            gateway, {"addresses": [{"value": each} for each in balancer_addresses(service)]}
+        )
 
 
 def find_gateway(view: WatchCache, full_name: str | None) -> Object:

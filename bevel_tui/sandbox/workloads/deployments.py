@@ -35,10 +35,10 @@ class ReplicaSets(Controller):
             if not await self._create_pod(owner, {}):
                 break
         for pod in sorted(pods, key=is_ready)[: max(len(pods) - wanted_replicas, 0)]:
-            await self.hands.delete(pod)
+            await self.cluster_writer.delete(pod)
         pods = dependents(self.view, "Pod", owner)
         ready_pods = sum(is_ready(p) for p in pods)
-        await self.hands.status(
+        await self.cluster_writer.status(
             owner,
             {
                 "observedGeneration": owner["metadata"].get("generation", 1),
@@ -73,7 +73,7 @@ class Deployments(Controller):
                 return
         elif new["spec"].get("replicas") != wanted_replicas:
             new = (
-                await self.hands.patch(
+                await self.cluster_writer.patch(
                     "ReplicaSet", key[0], new["metadata"]["name"], {"spec": {"replicas": wanted_replicas}}
                 )
                 or new
@@ -85,7 +85,9 @@ class Deployments(Controller):
         recreate = strategy.get("type") == "Recreate" or (strategy.get("rollingUpdate") or {}).get("maxSurge") == 0
         if is_complete or recreate:
             for old_set in old:
-                await self.hands.patch("ReplicaSet", key[0], old_set["metadata"]["name"], {"spec": {"replicas": 0}})
+                await self.cluster_writer.patch(
+                    "ReplicaSet", key[0], old_set["metadata"]["name"], {"spec": {"replicas": 0}}
+                )
         await self._update_status(owner, new, [*old, new], wanted_replicas, is_complete and not old)
 
     async def _create_set(
@@ -96,7 +98,7 @@ class Deployments(Controller):
         selector = copy.deepcopy(owner["spec"]["selector"])
         selector.setdefault("matchLabels", {})["pod-template-hash"] = digest
         name = f"{owner['metadata']['name']}-{digest}"
-        created_set = await self.hands.create(
+        created_set = await self.cluster_writer.create(
             {
                 "apiVersion": "apps/v1",
                 "kind": "ReplicaSet",
@@ -112,8 +114,8 @@ class Deployments(Controller):
         )
         if created_set:
             message = f"Scaled up replica set {name} from 0 to {wanted_replicas}"
-            self.hands.event(owner, "Normal", "ScalingReplicaSet", message, self.component)
-            await self.hands.patch(
+            self.cluster_writer.event(owner, "Normal", "ScalingReplicaSet", message, self.component)
+            await self.cluster_writer.patch(
                 "Deployment",
                 owner["metadata"]["namespace"],
                 owner["metadata"]["name"],
@@ -159,7 +161,7 @@ class Deployments(Controller):
                 build_condition(old_conditions.get("Progressing"), "Progressing", True, *progress),
             ],
         }
-        await self.hands.status(current_deployment, status)
+        await self.cluster_writer.status(current_deployment, status)
 
 
 class DaemonSets(Controller):
@@ -187,11 +189,11 @@ class DaemonSets(Controller):
         # unready pods are replaced at once, others one at a time [kubernetes: pkg/controller/daemon/update.go]
         broken = [p for p in outdated if not is_ready(p)]
         for pod in broken or (outdated[:1] if all(is_ready(p) for p in pods) else ()):
-            await self.hands.delete(pod)
+            await self.cluster_writer.delete(pod)
         pods = dependents(self.view, "Pod", owner)
         current = [p for p in pods if p["metadata"]["labels"].get(label) == digest]
         ready_pods = sum(is_ready(p) for p in pods)
-        await self.hands.status(
+        await self.cluster_writer.status(
             owner,
             {
                 "observedGeneration": owner["metadata"].get("generation", 1),

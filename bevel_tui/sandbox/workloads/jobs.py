@@ -21,8 +21,8 @@ class Jobs(Controller):
     kind = "Job"
     dependent = "Pod"
 
-    def __init__(self, view: WatchCache, hands: ClusterWriter, clock: Clock) -> None:
-        super().__init__(view, hands)
+    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter, clock: Clock) -> None:
+        super().__init__(view, cluster_writer)
         self.clock = clock
         self._not_before: dict[str, float] = {}
 
@@ -54,8 +54,8 @@ class Jobs(Controller):
         }
         if not spec.get("suspend") and self._used_up(spec, active, failed, limit):
             for pod in active:
-                await self.hands.delete(pod)
-                self.hands.event(
+                await self.cluster_writer.delete(pod)
+                self.cluster_writer.event(
                     job, "Normal", "SuccessfulDelete", f"Deleted pod: {pod['metadata']['name']}", self.component
                 )
             message = "Job has reached the specified backoff limit"
@@ -63,8 +63,8 @@ class Jobs(Controller):
             counts["conditions"] = build_conditions(
                 ("FailureTarget", "Failed"), "BackoffLimitExceeded", message, current_time
             )
-            await self.hands.status(job, counts)
-            self.hands.event(job, "Warning", "BackoffLimitExceeded", message, self.component)
+            await self.cluster_writer.status(job, counts)
+            self.cluster_writer.event(job, "Warning", "BackoffLimitExceeded", message, self.component)
             return
         if succeeded >= completions:
             counts["completionTime"] = current_time
@@ -74,8 +74,8 @@ class Jobs(Controller):
                 "Reached expected number of succeeded pods",
                 current_time,
             )
-            await self.hands.status(job, counts)
-            self.hands.event(job, "Normal", "Completed", "Job completed", self.component)
+            await self.cluster_writer.status(job, counts)
+            self.cluster_writer.event(job, "Normal", "Completed", "Job completed", self.component)
             return
         remaining_seconds = seconds_until_deadline(job, counts["startTime"], self.clock.speed)
         if remaining_seconds is not None:
@@ -83,7 +83,7 @@ class Jobs(Controller):
                 await self._fail_overdue(job, active, counts)
                 return
             self.queue.add_later(key, remaining_seconds + 0.05)
-        await self.hands.status(job, counts)
+        await self.cluster_writer.status(job, counts)
         missing_pods = min(spec.get("parallelism", 1), completions - succeeded) - len(active)
         if not spec.get("suspend") and missing_pods > 0:
             await self._start_pods(job, key, missing_pods, failed)
@@ -91,12 +91,12 @@ class Jobs(Controller):
     async def _fail_overdue(self, job: MutableObject, active: list[MutableObject], counts: dict[str, Any]) -> None:
         """Fail a Job after its activeDeadlineSeconds and delete its pods."""
         for pod in active:
-            await self.hands.delete(pod)
+            await self.cluster_writer.delete(pod)
         message = "Job was active longer than specified deadline"
         counts |= {"active": 0, "ready": 0, "failed": counts["failed"] + len(active)}
         counts["conditions"] = build_conditions(("FailureTarget", "Failed"), "DeadlineExceeded", message, timestamp())
-        await self.hands.status(job, counts)
-        self.hands.event(job, "Warning", "DeadlineExceeded", message, self.component)
+        await self.cluster_writer.status(job, counts)
+        self.cluster_writer.event(job, "Warning", "DeadlineExceeded", message, self.component)
 
     async def _delete_expired(self, job: MutableObject, key: Key, status: Object) -> None:
         """Delete a finished Job and its pods after ttlSecondsAfterFinished, like the TTL controller."""
@@ -109,8 +109,8 @@ class Jobs(Controller):
             self.queue.add_later(key, remaining_seconds + 0.05)
             return
         for pod in dependents(self.view, "Pod", job):
-            await self.hands.delete(pod)
-        await self.hands.delete(job)
+            await self.cluster_writer.delete(pod)
+        await self.cluster_writer.delete(job)
 
     def _used_up(self, spec: Object, active: list[MutableObject], failed: int, limit: int) -> bool:
         if spec["template"]["spec"].get("restartPolicy") == "OnFailure":

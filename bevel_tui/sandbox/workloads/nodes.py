@@ -27,7 +27,7 @@ def node_addresses(site: int, count: int = 3) -> list[str]:
 
 
 async def create_nodes(
-    hands: ClusterWriter, cluster: str, site: int, version: str, *, kubelet_port: int = 10250
+    cluster_writer: ClusterWriter, cluster: str, site: int, version: str, *, kubelet_port: int = 10250
 ) -> None:
     """Create three Ready nodes with names from the cluster's. Their kubelets listen on `kubelet_port`.
 
@@ -44,7 +44,7 @@ async def create_nodes(
             "topology.kubernetes.io/zone": f"sandbox-{number}",
             "topology.kubernetes.io/region": "sandbox",
         }
-        await hands.create(
+        await cluster_writer.create(
             {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}, "spec": {}}
         )
         status = {
@@ -70,21 +70,21 @@ async def create_nodes(
                 "kubeProxyVersion": "",
             },
         }
-        await hands.patch("Node", None, name, {"status": status}, subresource="status")
+        await cluster_writer.patch("Node", None, name, {"status": status}, subresource="status")
 
 
-async def keep_alive(hands: ClusterWriter) -> None:
+async def keep_alive(cluster_writer: ClusterWriter) -> None:
     """Renew the nodes' Leases until cancelled. A real control plane marks nodes without heartbeats as not ready."""
     while True:
         renew_time = moment().strftime("%Y-%m-%dT%H:%M:%S.%fZ")
-        for node in hands.view.all("Node"):
+        for node in cluster_writer.view.all("Node"):
             name = node["metadata"]["name"]
             spec = {"holderIdentity": name, "leaseDurationSeconds": 40, "renewTime": renew_time}
             with contextlib.suppress(ApiError):
-                if await hands.patch("Lease", "kube-node-lease", name, {"spec": spec}) is None:
+                if await cluster_writer.patch("Lease", "kube-node-lease", name, {"spec": spec}) is None:
                     meta = {"name": name, "namespace": "kube-node-lease"}
                     lease = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": meta, "spec": spec}
-                    await hands.create(lease)
+                    await cluster_writer.create(lease)
         await asyncio.sleep(HEARTBEAT_SECONDS)
 
 

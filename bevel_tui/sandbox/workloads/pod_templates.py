@@ -25,7 +25,7 @@ def template_hash(template: Mapping[str, Any]) -> str:
 
 async def create_pod(
     view: WatchCache,
-    hands: ClusterWriter,
+    cluster_writer: ClusterWriter,
     owner: MutableObject,
     name: str,
     template: Mapping[str, Any],
@@ -44,7 +44,7 @@ async def create_pod(
     problem = missing_account(view, namespace, account)
     if problem:
         raise ApiError(403, "Forbidden", f'pods "{name}" is forbidden: {problem}')
-    return await hands.create(
+    return await cluster_writer.create(
         {
             "apiVersion": "v1",
             "kind": "Pod",
@@ -74,9 +74,9 @@ class Controller:
     kind: str
     dependent: str
 
-    def __init__(self, view: WatchCache, hands: ClusterWriter) -> None:
+    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter) -> None:
         self.view = view
-        self.hands = hands
+        self.cluster_writer = cluster_writer
         self.queue = Queue(self.kind.lower(), self.reconcile)
         self.component = f"{self.kind.lower()}-controller"
         view.listen([self.kind], lambda _change, _kind, obj: self._add(obj))
@@ -102,12 +102,16 @@ class Controller:
     async def _create_pod(self, owner: MutableObject, labels: Mapping[str, str], spec: Object | None = None) -> bool:
         name = f"{owner['metadata']['name'][:57]}-{secrets.token_hex(3)[:5]}"
         try:
-            created_pod = await create_pod(self.view, self.hands, owner, name, owner["spec"]["template"], labels, spec)
+            created_pod = await create_pod(
+                self.view, self.cluster_writer, owner, name, owner["spec"]["template"], labels, spec
+            )
         except ApiError as error:
-            self.hands.event(owner, "Warning", "FailedCreate", f"Error creating: {error.message}", self.component)
+            self.cluster_writer.event(
+                owner, "Warning", "FailedCreate", f"Error creating: {error.message}", self.component
+            )
             if error.status == 403 and "service account" in error.message:
                 return False
             raise
         if created_pod:
-            self.hands.event(owner, "Normal", "SuccessfulCreate", f"Created pod: {name}", self.component)
+            self.cluster_writer.event(owner, "Normal", "SuccessfulCreate", f"Created pod: {name}", self.component)
         return True

@@ -69,7 +69,7 @@ class Kubelet:
         """Stop a pod's containers and delete the pod."""
         await self.world.clock.sleep(CREATE_SECONDS)
         try:
-            await self.site.hands.delete(pod)
+            await self.site.cluster_writer.delete(pod)
         except ApiError as error:
             log.debug("%s: %s", pod["metadata"]["name"], error)
 
@@ -114,7 +114,7 @@ class PodRun:
 
     def event(self, kind: str, reason: str, message: str, component: str = "kubelet") -> None:
         """Record an Event about the pod."""
-        self.site.hands.event(self.pod, kind, reason, message, component)
+        self.site.cluster_writer.event(self.pod, kind, reason, message, component)
 
     async def run(self) -> None:
         """Run the pod until its end."""
@@ -181,7 +181,7 @@ class PodRun:
                 self.event("Warning", "FailedScheduling", last_reason, "default-scheduler")
                 self._set_condition("PodScheduled", False, "Unschedulable", last_reason)
                 await self.publish()
-            await self.site.hands.bind(self.pod, node)
+            await self.site.cluster_writer.bind(self.pod, node)
             self.event(
                 "Normal",
                 "Scheduled",
@@ -275,4 +275,4 @@ class PodRun:
                 }
                 if self.init:
                     status["initContainerStatuses"] = [c.status() for c in self.init]
-            await self.site.hands.status(self.pod, status)
+            await self.site.cluster_writer.status(self.pod, status)

@@ -51,9 +51,9 @@ def target_port(port: Mapping[str, Any], pod: Object) -> int | None:
 class Endpoints:
     """The endpoint controllers. They write one EndpointSlice and the older Endpoints per Service with a selector."""
 
-    def __init__(self, view: WatchCache, hands: ClusterWriter) -> None:
+    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter) -> None:
         self.view = view
-        self.hands = hands
+        self.cluster_writer = cluster_writer
         self.queue = Queue("endpoints", self.reconcile)
         self._known: dict[Key, Any] = {}
         view.listen(["Service"], lambda _change, _kind, obj: self._add(obj))
@@ -119,7 +119,7 @@ class Endpoints:
                 "kubernetes.io/service-name": name,
                 "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io",
             }
-            created_slice = await self.hands.create(
+            created_slice = await self.cluster_writer.create(
                 {
                     "apiVersion": "discovery.k8s.io/v1",
                     "kind": "EndpointSlice",
@@ -135,7 +135,7 @@ class Endpoints:
             )
             if created_slice:
                 return
-        await self.hands.patch("EndpointSlice", namespace, slice_name, body)
+        await self.cluster_writer.patch("EndpointSlice", namespace, slice_name, body)
 
     async def _write_endpoints(
         self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, Any]]
@@ -152,8 +152,8 @@ class Endpoints:
             lists["addresses" if is_ready(pod) or always else "notReadyAddresses"].append(entry)
         subset = {key: value for key, value in lists.items() if value}
         subsets = [{**subset, "ports": ports}] if subset and ports else []
-        if await self.hands.patch("Endpoints", namespace, name, {"subsets": subsets}) is None:
-            await self.hands.create(
+        if await self.cluster_writer.patch("Endpoints", namespace, name, {"subsets": subsets}) is None:
+            await self.cluster_writer.create(
                 {
                     "apiVersion": "v1",
                     "kind": "Endpoints",
@@ -180,10 +180,16 @@ class LoadBalancers:
     """
 
     def __init__(
-        self, view: WatchCache, hands: ClusterWriter, clock: Clock, number: int, *, trouble: Troubled | None = None
+        self,
+        view: WatchCache,
+        cluster_writer: ClusterWriter,
+        clock: Clock,
+        number: int,
+        *,
+        trouble: Troubled | None = None,
     ) -> None:
         self.view = view
-        self.hands = hands
+        self.cluster_writer = cluster_writer
         self.clock = clock
         self.number = number
         self._trouble = trouble
@@ -203,24 +209,28 @@ class LoadBalancers:
         uid = service["metadata"]["uid"]
         if uid not in self._due:
             self._due[uid] = self.clock.now() + LB_SECONDS
-            self.hands.event(service, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer", "service-controller")
+            self.cluster_writer.event(
+                service, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer", "service-controller"
+            )
         wait = self._due[uid] - self.clock.now()
         if wait > 0:
             self.queue.add_later(key, wait / self.clock.speed + 0.005)
             return
         trouble = self._trouble(service) if self._trouble else None
         if trouble is not None:
-            self.hands.event(service, "Warning", trouble.reason, trouble.words(service), "service-controller")
+            self.cluster_writer.event(service, "Warning", trouble.reason, trouble.words(service), "service-controller")
             self.queue.add_later(key, RETRY_SECONDS / self.clock.speed)
             return
         address = self._choose_free_address()
         ingress = {"ip": address, "ipMode": "VIP"}
         if any("eks.amazonaws.com/nodegroup" in get_labels(node) for node in self.view.all("Node")):
             ingress = {"hostname": address_names.make_domain(address, BALANCER_ZONE)}
-        await self.hands.patch(
+        await self.cluster_writer.patch(
             "Service", *key, {"status": {"loadBalancer": {"ingress": [ingress]}}}, subresource="status"
         )
-        self.hands.event(service, "Normal", "EnsuredLoadBalancer", "Ensured load balancer", "service-controller")
+        self.cluster_writer.event(
+            service, "Normal", "EnsuredLoadBalancer", "Ensured load balancer", "service-controller"
+        )
 
     def _choose_free_address(self) -> str:
         taken_addresses = {a for s in self.view.all("Service") for a in balancer_addresses(s)}

@@ -62,7 +62,7 @@ class Site:
     number: int
     client: KubeClient
     view: WatchCache
-    hands: ClusterWriter
+    cluster_writer: ClusterWriter
     logs: LogSink
     errands: Errands = field(default_factory=Errands)
     #: the scheduler's decisions, by the uid of a pod

@@ -75,29 +75,30 @@ class Simulator:
         troubles = self.world.troubles
         volumes = Volumes(
             site.view,
-            site.hands,
+            site.cluster_writer,
             self.world.clock,
             binder=self.controllers,
             trouble=lambda claim: troubles.at("provision", site.name, claim),
         )
-        nodes = create_nodes(site.hands, site.name, site.number, version, kubelet_port=port)
+        nodes = create_nodes(site.cluster_writer, site.name, site.number, version, kubelet_port=port)
         await asyncio.gather(nodes, volumes.prepare())
         balancers = LoadBalancers(
             site.view,
-            site.hands,
+            site.cluster_writer,
             self.world.clock,
             site.number,
             trouble=lambda service: troubles.at("balance", site.name, service),
         )
-        self._start_tasks(volumes.queue.run(), balancers.queue.run(), site.hands.write_events())
+        self._start_tasks(volumes.queue.run(), balancers.queue.run(), site.cluster_writer.write_events())
         if self.controllers:
-            jobs = Jobs(site.view, site.hands, self.world.clock)
+            jobs = Jobs(site.view, site.cluster_writer, self.world.clock)
             other_controllers = [
-                kind(site.view, site.hands) for kind in (StatefulSets, Deployments, ReplicaSets, DaemonSets, Endpoints)
+                kind(site.view, site.cluster_writer)
+                for kind in (StatefulSets, Deployments, ReplicaSets, DaemonSets, Endpoints)
             ]
             self._start_tasks(jobs.queue.run(), *(controller.queue.run() for controller in other_controllers))
         else:
-            self._start_tasks(keep_alive(site.hands))
+            self._start_tasks(keep_alive(site.cluster_writer))
         self._kubelet = Kubelet(self.world, site, scheduler=self.controllers)
 
     def _start_tasks(self, *work: Coroutine[Any, Any, None]) -> None:

@@ -21,8 +21,8 @@ class StatefulSets(Controller):
     kind = "StatefulSet"
     dependent = "Pod"
 
-    def __init__(self, view: WatchCache, hands: ClusterWriter) -> None:
-        super().__init__(view, hands)
+    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter) -> None:
+        super().__init__(view, cluster_writer)
         view.listen(["PersistentVolumeClaim"], self._claim)
 
     def _claim(self, change: str, _kind: str, claim: MutableObject) -> None:
@@ -49,7 +49,7 @@ class StatefulSets(Controller):
         rolling = (owner["spec"].get("updateStrategy") or {}).get("type") != "OnDelete"
         if rolling and len(updated) == len(pods) == wanted_replicas and len(ready_pods) == wanted_replicas:
             current = update
-        await self.hands.status(
+        await self.cluster_writer.status(
             current_set,
             {
                 "observedGeneration": owner["metadata"].get("generation", 1),
@@ -71,7 +71,7 @@ class StatefulSets(Controller):
             name = f"{owner['metadata']['name']}-{number}"
             pod = self.view.get("Pod", namespace, name)
             if pod is not None and not pod["metadata"].get("ownerReferences"):
-                await self.hands.patch(
+                await self.cluster_writer.patch(
                     "Pod", namespace, name, {"metadata": {"ownerReferences": [owner_reference(owner)]}}
                 )
 
@@ -92,7 +92,7 @@ class StatefulSets(Controller):
         for number in range(wanted_replicas):
             pod = pods.get(number)
             if pod is not None and phase(pod) in {"Failed", "Succeeded"}:
-                await self.hands.delete(pod)
+                await self.cluster_writer.delete(pod)
             elif pod is None and not await self._create_replica(owner, number, update):
                 return
             elif pod is not None and is_ready(pod):
@@ -100,7 +100,7 @@ class StatefulSets(Controller):
             if ordered:
                 return
         for number in sorted((n for n in pods if n >= wanted_replicas), reverse=True):
-            await self.hands.delete(pods[number])
+            await self.cluster_writer.delete(pods[number])
             self._record_event(
                 owner, "SuccessfulDelete", f"delete Pod {pods[number]['metadata']['name']} in StatefulSet"
             )
@@ -112,7 +112,7 @@ class StatefulSets(Controller):
         partition = int((strategy.get("rollingUpdate") or {}).get("partition") or 0)
         for number in sorted((n for n in pods if partition <= n < wanted_replicas), reverse=True):
             if self._is_outdated(pods[number], update):
-                await self.hands.delete(pods[number])
+                await self.cluster_writer.delete(pods[number])
                 self._record_event(
                     owner, "SuccessfulDelete", f"delete Pod {pods[number]['metadata']['name']} in StatefulSet"
                 )
@@ -124,7 +124,9 @@ class StatefulSets(Controller):
         return bool(get_labels(pod).get(REVISION) != update and not pod["metadata"].get("deletionTimestamp"))
 
     def _record_event(self, owner: MutableObject, reason: str, message: str) -> None:
-        self.hands.event(owner, "Normal", reason, f"{message} {owner['metadata']['name']} successful", self.component)
+        self.cluster_writer.event(
+            owner, "Normal", reason, f"{message} {owner['metadata']['name']} successful", self.component
+        )
 
     async def _create_replica(self, owner: MutableObject, number: int, update: str) -> bool:
         name = f"{owner['metadata']['name']}-{number}"
@@ -140,10 +142,10 @@ class StatefulSets(Controller):
             existing_claim = self.view.get("PersistentVolumeClaim", namespace, claim)
             if existing_claim is not None and existing_claim["metadata"].get("deletionTimestamp"):
                 message = f"create Pod {name} in StatefulSet {owner['metadata']['name']} failed error: pvc {claim} is being deleted"
-                self.hands.event(owner, "Warning", "FailedCreate", message, self.component)
+                self.cluster_writer.event(owner, "Warning", "FailedCreate", message, self.component)
                 return False
             if existing_claim is None:
-                await self.hands.create(
+                await self.cluster_writer.create(
                     {
                         "apiVersion": "v1",
                         "kind": "PersistentVolumeClaim",
@@ -165,10 +167,12 @@ class StatefulSets(Controller):
         }
         spec = {"hostname": name, "subdomain": owner["spec"].get("serviceName", ""), "volumes": volumes}
         try:
-            created_pod = await create_pod(self.view, self.hands, owner, name, owner["spec"]["template"], labels, spec)
+            created_pod = await create_pod(
+                self.view, self.cluster_writer, owner, name, owner["spec"]["template"], labels, spec
+            )
         except ApiError as error:
             message = f"create Pod {name} in StatefulSet {owner['metadata']['name']} failed error: {error.message}"
-            self.hands.event(owner, "Warning", "FailedCreate", message, self.component)
+            self.cluster_writer.event(owner, "Warning", "FailedCreate", message, self.component)
             if error.status == 403 and "service account" in error.message:
                 return False
             raise

@@ -42,14 +42,14 @@ class Volumes:
     def __init__(
         self,
         view: WatchCache,
-        hands: ClusterWriter,
+        cluster_writer: ClusterWriter,
         clock: Clock,
         *,
         binder: bool = True,
         trouble: Troubled | None = None,
     ) -> None:
         self.view = view
-        self.hands = hands
+        self.cluster_writer = cluster_writer
         self.clock = clock
         self.binder = binder
         self._trouble = trouble
@@ -65,7 +65,7 @@ class Volumes:
 
     async def prepare(self) -> None:
         """Create the StorageClass `standard`, the default."""
-        await self.hands.create(
+        await self.cluster_writer.create(
             {
                 "apiVersion": "storage.k8s.io/v1",
                 "kind": "StorageClass",
@@ -144,7 +144,9 @@ class Volumes:
             return await self._leave_to_driver(claim, str(storage_class["provisioner"]))
         trouble = self._trouble(claim) if self._trouble else None
         if trouble is not None:
-            self.hands.event(claim, "Warning", trouble.reason, trouble.words(claim), str(storage_class["provisioner"]))
+            self.cluster_writer.event(
+                claim, "Warning", trouble.reason, trouble.words(claim), str(storage_class["provisioner"])
+            )
             await self._set_pending(claim)
             self.queue.add_later(key, RETRY_SECONDS / self.clock.speed)
             return None
@@ -173,7 +175,7 @@ class Volumes:
         meta = claim["metadata"]
         if self.binder and STORAGE_PROVISIONER not in (meta.get("annotations") or {}):
             annotation_patch = {"metadata": {"annotations": {STORAGE_PROVISIONER: provisioner}}}
-            await self.hands.patch("PersistentVolumeClaim", meta["namespace"], meta["name"], annotation_patch)
+            await self.cluster_writer.patch("PersistentVolumeClaim", meta["namespace"], meta["name"], annotation_patch)
         self._report_waiting(
             claim,
             "Normal",
@@ -190,9 +192,9 @@ class Volumes:
             if (volume["spec"].get("claimRef") or {}).get("uid") != uid:
                 continue
             if self.binder:
-                await self.hands.status(volume, {"phase": "Released"})
+                await self.cluster_writer.status(volume, {"phase": "Released"})
             if volume["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
-                await self.hands.delete(volume)
+                await self.cluster_writer.delete(volume)
 
     async def _expand_volume(self, claim: MutableObject) -> None:
         """Expand a volume to the size that its claim requests, without a restart, like a CSI driver's resizer."""
@@ -201,15 +203,17 @@ class Volumes:
         if not requested_size or not current_size or quantity(requested_size) <= quantity(current_size):
             return
         size, meta = {"storage": requested_size}, claim["metadata"]
-        await self.hands.patch("PersistentVolume", None, claim["spec"]["volumeName"], {"spec": {"capacity": size}})
-        await self.hands.patch(
+        await self.cluster_writer.patch(
+            "PersistentVolume", None, claim["spec"]["volumeName"], {"spec": {"capacity": size}}
+        )
+        await self.cluster_writer.patch(
             "PersistentVolumeClaim",
             meta["namespace"],
             meta["name"],
             {"status": {"capacity": size}},
             subresource="status",
         )
-        self.hands.event(
+        self.cluster_writer.event(
             claim, "Normal", "FileSystemResizeSuccessful", "MountVolume.NodeExpandVolume succeeded", "kubelet"
         )
 
@@ -246,7 +250,7 @@ class Volumes:
             "name": meta["name"],
             "uid": meta["uid"],
         }
-        await self.hands.patch(
+        await self.cluster_writer.patch(
             "PersistentVolume", None, volume["metadata"]["name"], {"spec": {"claimRef": new_reference}}
         )
         await self._record_binding(claim, volume, volume["spec"].get("storageClassName"), {})
@@ -260,11 +264,11 @@ class Volumes:
 
     def _report_waiting(self, claim: MutableObject, kind: str, reason: str, message: str) -> None:
         if self.binder:
-            self.hands.event(claim, kind, reason, message, COMPONENT)
+            self.cluster_writer.event(claim, kind, reason, message, COMPONENT)
 
     async def _set_pending(self, claim: MutableObject) -> None:
         if self.binder:
-            await self.hands.status(claim, {"phase": "Pending"})
+            await self.cluster_writer.status(claim, {"phase": "Pending"})
 
     async def _provision_volume(self, claim: MutableObject, storage_class: MutableObject) -> None:
         meta = claim["metadata"]
@@ -272,14 +276,14 @@ class Volumes:
         modes = claim["spec"].get("accessModes") or ["ReadWriteOnce"]
         size = ((claim["spec"].get("resources") or {}).get("requests") or {}).get("storage", "1Gi")
         await self.clock.sleep(BIND_SECONDS)
-        created_volume = await self.hands.create(_build_volume(volume, claim, storage_class, modes, size))
+        created_volume = await self.cluster_writer.create(_build_volume(volume, claim, storage_class, modes, size))
         if not self.binder:
             return
         provisioner = {STORAGE_PROVISIONER: storage_class["provisioner"]}
         bound_volume = created_volume or self.view.get("PersistentVolume", None, volume)
         if bound_volume is not None:
             await self._record_binding(claim, bound_volume, storage_class["metadata"]["name"], provisioner)
-        self.hands.event(
+        self.cluster_writer.event(
             claim,
             "Normal",
             "ProvisioningSucceeded",
@@ -292,16 +296,16 @@ class Volumes:
     ) -> None:
         """Record the binding in a claim and its volume."""
         meta, volume_name = claim["metadata"], volume["metadata"]["name"]
-        await self.hands.patch(
+        await self.cluster_writer.patch(
             "PersistentVolume", None, volume_name, {"status": {"phase": "Bound"}}, subresource="status"
         )
         annotations = {"pv.kubernetes.io/bind-completed": "yes", "pv.kubernetes.io/bound-by-controller": "yes", **notes}
         spec = {"volumeName": volume_name, **({"storageClassName": storage_class} if storage_class else {})}
         body = {"metadata": {"annotations": annotations}, "spec": spec}
-        await self.hands.patch("PersistentVolumeClaim", meta["namespace"], meta["name"], body)
+        await self.cluster_writer.patch("PersistentVolumeClaim", meta["namespace"], meta["name"], body)
         volume_spec = volume["spec"]
         status = {"phase": "Bound", "accessModes": volume_spec["accessModes"], "capacity": volume_spec["capacity"]}
-        await self.hands.patch(
+        await self.cluster_writer.patch(
             "PersistentVolumeClaim", meta["namespace"], meta["name"], {"status": status}, subresource="status"
         )
 

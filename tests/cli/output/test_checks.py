@@ -110,7 +110,7 @@ def test_junit_is_what_build_servers_read():
 
 def test_watching_tells_only_what_changes():
     stream = io.StringIO()
-    watching = CheckWatcher(paper=TextStream(stream), now=lambda: 0.0)
+    watching = CheckWatcher(printer=TextStream(stream), now=lambda: 0.0)
     watching.round(RESULTS)
     stream.truncate(0)
     stream.seek(0)

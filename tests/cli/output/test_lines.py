@@ -236,9 +236,9 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
 def test_an_encoding_without_glyphs_gets_ascii(story):
     raw = io.BytesIO()
     out = io.TextIOWrapper(raw, encoding="ascii")
-    paper = TextStream(out)
-    write(paper, RunView.of(story.failed))
-    paper.line("→")
+    printer = TextStream(out)
+    write(printer, RunView.of(story.failed))
+    printer.line("→")
     assert raw.getvalue().startswith(b"x Network supplychain")
     assert raw.getvalue().endswith(b"\\u2192\n")
 
@@ -247,10 +247,10 @@ def test_closed_pipe_ends_the_output_but_not_the_run():
     read, written = os.pipe()
     os.close(read)
     with open(written, "w") as out:  # noqa: PTH123 - a descriptor
-        paper = TextStream(out)
-        paper.line("one")
-        paper.line("two")
-        assert paper.closed
+        printer = TextStream(out)
+        printer.line("one")
+        printer.line("two")
+        assert printer.closed
 
 
 def test_warnings_of_one_kind_are_printed_once():

@@ -644,7 +644,7 @@ class MemoryReach:
     async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         self.resolving.append((access.name, tuple(names)))
         known = {name: () if name in self.unknown else ("203.0.113.7",) for name in names}
-        return PodReport(access.name, sight=ProbeLog(known, complete=True), namespace=namespace)
+        return PodReport(access.name, probe_log=ProbeLog(known, complete=True), namespace=namespace)
 
     def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
         return ()

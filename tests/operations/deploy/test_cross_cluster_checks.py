@@ -207,7 +207,7 @@ async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> 
     access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     writes = world.writes()
     seen = await run_probe(access, world.network, Place("alpha"), (HostQuestion("192.0.2.1"),), patience=1.0)
-    assert seen.sight is None
+    assert seen.probe_log is None
     assert "create jobs.batch" in seen.skipped and "--from here" in str(seen.remedy)
     assert world.writes() == writes
 
@@ -236,7 +236,7 @@ async def test_final_task_is_skipped_with_the_tasks_before_it() -> None:
 HOST, ADDRESS, NODE = "rpc.east.example.com", "192.0.2.1", "node-0.alpha.svc.cluster.local"
 
 
-def sight(word: str = "open", peers: int = 1) -> ProbeLog:
+def probe_log(word: str = "open", peers: int = 1) -> ProbeLog:
     told = f'{{"result":{{"peers":{peers},"isSyncing":false}}}}'
     return ProbeLog({HOST: (ADDRESS,)}, {(HOST, 80, ADDRESS): word}, {}, True, {(NODE, 9933, "10.0.0.1"): told})  # type: ignore[dict-item]
 
@@ -244,13 +244,18 @@ def sight(word: str = "open", peers: int = 1) -> ProbeLog:
 @pytest.mark.parametrize(
     ("sights", "retry", "at", "codes"),
     [
-        ([sight()], 60.0, [0.0], {None}),
-        ([sight("timeout"), sight("timeout"), sight()], 60.0, [0.0, 5.0, 10.0], {None}),
-        ([sight(peers=0), sight()], 60.0, [0.0, 5.0], {None}),
+        ([probe_log()], 60.0, [0.0], {None}),
+        ([probe_log("timeout"), probe_log("timeout"), probe_log()], 60.0, [0.0, 5.0, 10.0], {None}),
+        ([probe_log(peers=0), probe_log()], 60.0, [0.0, 5.0], {None}),
         # the time is up: what was seen last is told
-        ([sight("refused"), sight("refused"), sight("refused")], 12.0, [0.0, 5.0, 10.0], {None, "path-hairpin"}),
-        ([sight("refused")], 0.0, [0.0], {None, "path-hairpin"}),
-        ([sight(peers=0)], 0.0, [0.0], {None, "ledger-no-peers"}),
+        (
+            [probe_log("refused"), probe_log("refused"), probe_log("refused")],
+            12.0,
+            [0.0, 5.0, 10.0],
+            {None, "path-hairpin"},
+        ),
+        ([probe_log("refused")], 0.0, [0.0], {None, "path-hairpin"}),
+        ([probe_log(peers=0)], 0.0, [0.0], {None, "ledger-no-peers"}),
     ],
 )
 async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(

@@ -164,7 +164,7 @@ async def test_second_deployment_with_domain_auto_writes_nothing(name: str, tmp_
         # the load balancer gets another address, which the names in the ledger do not contain
         site = running.conductor.world.sites[network.clusters[0].context]
         status = {"status": {"loadBalancer": {"ingress": [{"ip": "127.101.1.9", "ipMode": "VIP"}]}}}
-        await site.hands.patch("Service", "ambassador", "emissary-ingress", status, subresource="status")
+        await site.cluster_writer.patch("Service", "ambassador", "emissary-ingress", status, subresource="status")
         moved = await run(api.deploy(network, options))
         assert moved[-1].exit_code == 1
         assert "contain 127.101.1.1, but its gateway now has the address 127.101.1.9" in moved[-1].error

@@ -57,28 +57,28 @@ def matrix(east: ProbeLog, west: ProbeLog, *, dead: str = "", **look: object) ->
 
 
 def with_tcp(word: str, *clusters: str) -> ProbeLog:
-    sight = well()
+    probe_log = well()
     return replace(
-        sight,
-        tcp={**sight.tcp, **{(host(c), 443, ADDRESS[c]): word for c in clusters}},
-        tls={k: v for k, v in sight.tls.items() if k[2] not in {ADDRESS[c] for c in clusters}},
+        probe_log,
+        tcp={**probe_log.tcp, **{(host(c), 443, ADDRESS[c]): word for c in clusters}},
+        tls={k: v for k, v in probe_log.tls.items() if k[2] not in {ADDRESS[c] for c in clusters}},
     )
 
 
 def with_names(cluster: str, *addresses: str, word: str = "open") -> ProbeLog:
-    sight = well()
+    probe_log = well()
     key = (host(cluster), 443)
     return replace(
-        sight,
-        names={**sight.names, host(cluster): addresses},
-        tcp={**{k: v for k, v in sight.tcp.items() if k[:2] != key}, **{(*key, a): word for a in addresses}},
-        tls={**{k: v for k, v in sight.tls.items() if k[:2] != key}, **{(*key, a): PRINT[cluster] for a in addresses if word == "open"}},
+        probe_log,
+        names={**probe_log.names, host(cluster): addresses},
+        tcp={**{k: v for k, v in probe_log.tcp.items() if k[:2] != key}, **{(*key, a): word for a in addresses}},
+        tls={**{k: v for k, v in probe_log.tls.items() if k[:2] != key}, **{(*key, a): PRINT[cluster] for a in addresses if word == "open"}},
     )  # fmt: skip
 
 
 def with_certificate(cluster: str, shown: str | None) -> ProbeLog:
-    sight = well()
-    return replace(sight, tls={**sight.tls, (host(cluster), 443, ADDRESS[cluster]): shown})
+    probe_log = well()
+    return replace(probe_log, tls={**probe_log.tls, (host(cluster), 443, ADDRESS[cluster]): shown})
 
 
 #: what is broken -> the cells that fail (or warn), with their codes, and words of one of them

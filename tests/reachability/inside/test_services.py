@@ -30,8 +30,8 @@ def look(
     endpoint: Endpoint, *, word: str = "open", answer: str = "-", shown: str | None = "ab", **more: object
 ) -> PodReport:
     at = (endpoint.host, endpoint.port, ADDRESS)
-    sight = ProbeLog({endpoint.host: (ADDRESS,)}, {at: word}, {at: shown}, True, {at: answer})  # type: ignore[dict-item]
-    return PodReport("east", sight=sight, namespace="org", context="kind-east", **more)  # type: ignore[arg-type]
+    probe_log = ProbeLog({endpoint.host: (ADDRESS,)}, {at: word}, {at: shown}, True, {at: answer})  # type: ignore[dict-item]
+    return PodReport("east", probe_log=probe_log, namespace="org", context="kind-east", **more)  # type: ignore[arg-type]
 
 
 CASES = {

@@ -27,9 +27,9 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     service = await read_gateway_service(client.get, step)
     if service is not None and balancer_addresses(service) and not _find_missing_ports(step, service):
         return _record_addresses(ctx, step, service, "unchanged")
-    board = ctx.tools.watcher.board(step.cluster, client, step.service.namespace)
+    object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
-    await board.follow((kind, "Event"))
+    await object_cache.follow((kind, "Event"))
     reported: tuple[str, ...] = ()
     seconds_left = PORT_PATIENCE
     while not ctx.cancel.stopping.is_set():
@@ -37,10 +37,10 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         failed_need = next((need for need in step.needs if _has_failed(ctx, need)), None)
         if failed_need is not None:
             return skip_for(failed_need)
-        if kind in board.errors:
-            raise board.errors[kind]
-        stamp = board.stamp
-        service = convert_to_service(board.get(kind, step.service.name))
+        if kind in object_cache.errors:
+            raise object_cache.errors[kind]
+        stamp = object_cache.stamp
+        service = convert_to_service(object_cache.get(kind, step.service.name))
         missing = _find_missing_ports(step, service) if service is not None else ()
         if service is not None and balancer_addresses(service) and not missing:
             return _record_addresses(ctx, step, service, "ok")
@@ -59,7 +59,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
                     _advise_ports(ctx.access(step).context, step, missing),
                 )
             seconds_left -= 1.0
-        await board.changed(stamp, 1.0)
+        await object_cache.changed(stamp, 1.0)
     return Result("cancelled", "stopped while waiting for an address")
 
 

@@ -34,7 +34,7 @@ class EarlierFailures:
         """Record what has failed. Only the first call has an effect."""
         if self._backed_off is not None:
             return
-        existing_objects = self.objects.board.objects()
+        existing_objects = self.objects.object_cache.objects()
         pods, jobs = existing_objects.get("Pod", ()), existing_objects.get("Job", ())
         self._backed_off = frozenset(uid_of(pod) for pod in pods if is_backing_off(pod))
         self._failed_jobs = frozenset(uid_of(job) for job in jobs if judge_readiness("Job", job).state == "failed")
@@ -53,7 +53,7 @@ class EarlierFailures:
 
     async def _delete_stuck_pods(self) -> None:
         """Delete pods of former templates that Kubernetes would never replace."""
-        pods = self.objects.board.objects().get("Pod", ())
+        pods = self.objects.object_cache.objects().get("Pod", ())
         for ref in self.objects.targets:
             stateful_set = self.objects.find(ref) if ref.kind == "StatefulSet" else None
             if stateful_set is None:
@@ -94,7 +94,7 @@ class EarlierFailures:
                 continue
             if not is_backing_off(pod):
                 continue
-            job = self.objects.board.get("Job", workload[2]) if workload[1] == "Job" else None
+            job = self.objects.object_cache.get("Job", workload[2]) if workload[1] == "Job" else None
             if job is not None and not may_fail_once_more(job):
                 continue
             name, namespace = str(pod["metadata"]["name"]), self.objects.step.namespace
@@ -124,13 +124,13 @@ class EarlierFailures:
 
     async def _wait_for_new_job(self, ref: ObjectRef, former_uid: str) -> None:
         """Wait until the watch reports the new Job. Raises TimeoutError."""
-        board = self.objects.board
+        object_cache = self.objects.object_cache
         async with asyncio.timeout(_SEEN):
             while True:
                 job = self.objects.find(ref)
                 if job is not None and uid_of(job) != former_uid:
                     return
-                await board.changed(board.stamp, 1.0)
+                await object_cache.changed(object_cache.stamp, 1.0)
 
     def _report(self, text: str) -> None:
         step = self.objects.step

@@ -58,14 +58,16 @@ class ReleaseObjects:
         return cls(ctx, step, targets, tuple(item.ref for item in step.expects if item.hook))
 
     @property
-    def board(self) -> ObjectCache:
+    def object_cache(self) -> ObjectCache:
         """The watched objects in the release's namespace."""
-        return self.ctx.tools.watcher.board(self.step.cluster, self.ctx.access(self.step).client, self.step.namespace)
+        return self.ctx.tools.watcher.object_cache(
+            self.step.cluster, self.ctx.access(self.step).client, self.step.namespace
+        )
 
     @property
     def cluster_board(self) -> ObjectCache:
         """The watched cluster-scoped objects."""
-        return self.ctx.tools.watcher.board(self.step.cluster, self.ctx.access(self.step).client, None)
+        return self.ctx.tools.watcher.object_cache(self.step.cluster, self.ctx.access(self.step).client, None)
 
     async def follow(self, parts: Iterable[ObjectRef] = ()) -> None:
         """Start the watches, and return when the existing objects are known. Raises ApiError (403...).
@@ -79,36 +81,36 @@ class ReleaseObjects:
         needs_classes = any(ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for ref in self.targets)
         needs_classes = needs_classes or any(ref.kind == "StorageClass" for ref in parts)
         await asyncio.gather(
-            self.board.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
+            self.object_cache.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
             self.cluster_board.follow((*cluster_kinds, *(("StorageClass",) if needs_classes else ()))),
         )
-        for board, needed_kinds in ((self.board, kinds), (self.cluster_board, cluster_kinds)):
+        for object_cache, needed_kinds in ((self.object_cache, kinds), (self.cluster_board, cluster_kinds)):
             for kind in needed_kinds:
-                if kind in board.errors:
-                    raise board.errors[kind]
+                if kind in object_cache.errors:
+                    raise object_cache.errors[kind]
 
     def check_watches(self) -> None:
         """Raise ApiError if a watch has failed, unless its objects are optional evidence."""
         needed_kinds = {ref.kind for ref in self.targets if has_readiness_rule(ref.kind)}
-        for board in (self.board, self.cluster_board):
-            for kind, error in board.errors.items():
+        for object_cache in (self.object_cache, self.cluster_board):
+            for kind, error in object_cache.errors.items():
                 if error.status != 403 or kind in needed_kinds:
                     raise error
 
     def remember_history(self) -> None:
         """Record the existing Jobs and Pods as history. Call this before changes."""
-        existing_objects = self.board.objects()
+        existing_objects = self.object_cache.objects()
         self.history = frozenset(uid_of(obj) for kind in ("Job", "Pod") for obj in existing_objects.get(kind, ()))
 
     def find(self, ref: ObjectRef) -> Object | None:
         """Return the last observed state of an object, or None."""
-        return (self.cluster_board if ref.namespace is None else self.board).get(ref.kind, ref.name)
+        return (self.cluster_board if ref.namespace is None else self.object_cache).get(ref.kind, ref.name)
 
     def take_snapshot(self) -> ClusterSnapshot:
         """Return all watched objects, and the logs of failed containers."""
-        boards = (self.board, self.cluster_board, *self._other_boards)
+        object_caches = (self.object_cache, self.cluster_board, *self._other_boards)
         log_lines = self.ctx.logs.lines.get(self.step.cluster, {})
-        return self.ctx.tools.watcher.snapshot(self.step.cluster, boards, log_lines)
+        return self.ctx.tools.watcher.snapshot(self.step.cluster, object_caches, log_lines)
 
     def own_workloads(self, *, hooks: bool) -> frozenset[Workload]:
         """Return the objects of this release, with or without those of its hooks."""
@@ -148,9 +150,11 @@ class ReleaseObjects:
         namespaces = {name for name, _, _ in self.needed_workloads(partly=True) if name} - {self.step.namespace}
         client = self.ctx.access(self.step).client
         self._other_boards = tuple(
-            self.ctx.tools.watcher.board(self.step.cluster, client, name) for name in sorted(namespaces)
+            self.ctx.tools.watcher.object_cache(self.step.cluster, client, name) for name in sorted(namespaces)
         )
-        await asyncio.gather(*(board.follow(("Pod", "Event", "StatefulSet")) for board in self._other_boards))
+        await asyncio.gather(
+            *(object_cache.follow(("Pod", "Event", "StatefulSet")) for object_cache in self._other_boards)
+        )
 
     def find_missing_products(self) -> tuple[ObjectRef, ...]:
         """Return the Secrets and ConfigMaps that the release's Jobs have not created, or not completely."""
@@ -159,6 +163,6 @@ class ReleaseObjects:
             for product in self.step.produces
             if product.ref.kind in _PRODUCED
             and product.ref.namespace == self.step.namespace
-            and product.ref.kind not in self.board.errors
-            and not is_complete(product, self.board.get(product.ref.kind, product.ref.name))
+            and product.ref.kind not in self.object_cache.errors
+            and not is_complete(product, self.object_cache.get(product.ref.kind, product.ref.name))
         )

@@ -82,7 +82,7 @@ async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, waiting: 
     doomed_refs = [
         ref
         for ref in planned_refs
-        if has_readiness_rule(ref.kind) and is_being_deleted(waiting.objects.board.get(ref.kind, ref.name))
+        if has_readiness_rule(ref.kind) and is_being_deleted(waiting.objects.object_cache.get(ref.kind, ref.name))
     ]
     unwatched_refs = [ref for ref in planned_refs if repaired and not has_readiness_rule(ref.kind)]
     unwatched_objects = await gather_all(client.get(ref) for ref in unwatched_refs)

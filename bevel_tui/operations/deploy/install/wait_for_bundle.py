@@ -38,26 +38,27 @@ async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[Receive
     """Wait until the content that a step needs is imported. Return False if the run stops. Raises ApiError."""
     if there(ctx.handoffs.inbox.received):
         return True
-    boards = [ctx.tools.watcher.board(name, access.client, HOME) for name, access in ctx.clusters.items()]
-    await asyncio.gather(*(board.follow(("ConfigMap",)) for board in boards))
+    object_caches = [ctx.tools.watcher.object_cache(name, access.client, HOME) for name, access in ctx.clusters.items()]
+    await asyncio.gather(*(object_cache.follow(("ConfigMap",)) for object_cache in object_caches))
     reported = False
     anyway = True
     while not ctx.cancel.stopping.is_set():
-        stamps = tuple(board.stamp for board in boards)
+        stamps = tuple(object_cache.stamp for object_cache in object_caches)
         await ctx.handoffs.inbox.look(stamps, anyway=anyway)
         if there(ctx.handoffs.inbox.received):
             return True
         if not reported:
             reported = True
             ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=_describe_wait(ctx, step)))
-        anyway = not await _wait_for_change(ctx, boards, stamps)
+        anyway = not await _wait_for_change(ctx, object_caches, stamps)
     return False
 
 
-async def _wait_for_change(ctx: RunContext, boards: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
-    """Wait until a board changes (True), or the run stops or `_PATIENCE` ends (False)."""
+async def _wait_for_change(ctx: RunContext, object_caches: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
+    """Wait until a cache changes (True), or the run stops or `_PATIENCE` ends (False)."""
     waits: list[asyncio.Future[object]] = [
-        asyncio.ensure_future(board.changed(stamp, _PATIENCE)) for board, stamp in zip(boards, stamps, strict=True)
+        asyncio.ensure_future(object_cache.changed(stamp, _PATIENCE))
+        for object_cache, stamp in zip(object_caches, stamps, strict=True)
     ]
     waits.append(asyncio.ensure_future(ctx.cancel.stopping.wait()))
     try:
@@ -66,7 +67,7 @@ async def _wait_for_change(ctx: RunContext, boards: Sequence[ObjectCache], stamp
         for wait in waits:
             wait.cancel()
         await asyncio.gather(*waits, return_exceptions=True)
-    return tuple(board.stamp for board in boards) != stamps
+    return tuple(object_cache.stamp for object_cache in object_caches) != stamps
 
 
 def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:

@@ -123,14 +123,14 @@ class ReleaseWait:
         """Check the watches, and return the stamps of the objects that the following look will see. Raises ApiError."""
         if asyncio.get_running_loop().time() - began > _ELSEWHERE_AFTER:
             await self.objects.watch_needed_releases()
-        stamps = self.objects.board.stamp, self.objects.cluster_board.stamp
+        stamps = self.objects.object_cache.stamp, self.objects.cluster_board.stamp
         self.objects.check_watches()
         return stamps
 
     async def _wait_for_change(self, stamps: tuple[int, int], end_event: asyncio.Event) -> None:
         """Wait for a change or for `end_event`, but at most `_AGEING` seconds."""
         waits = [
-            asyncio.ensure_future(self.objects.board.changed(stamps[0], _AGEING)),
+            asyncio.ensure_future(self.objects.object_cache.changed(stamps[0], _AGEING)),
             asyncio.ensure_future(self.objects.cluster_board.changed(stamps[1], _AGEING)),
             asyncio.ensure_future(end_event.wait()),
         ]
@@ -170,7 +170,7 @@ class ReleaseWait:
 
         The last releases wait for that, so that the next command finds their Jobs complete.
         """
-        if job is None or not is_job_finishing(job, self.objects.board.objects().get("Pod", ())):
+        if job is None or not is_job_finishing(job, self.objects.object_cache.objects().get("Pod", ())):
             return False
         return any(isinstance(step, ReleaseStep) and self.step.id in step.needs for step in self.ctx.plan.steps)
 

@@ -124,8 +124,8 @@ class LiveReach:
             return None
 
         async def ask(names: Sequence[str]) -> Mapping[str, tuple[str, ...]] | None:
-            sight = (await self.resolve_inside(access, place.namespace, names)).sight
-            return None if sight is None else sight.names
+            probe_log = (await self.resolve_inside(access, place.namespace, names)).probe_log
+            return None if probe_log is None else probe_log.names
 
         return PodNames(
             ask,

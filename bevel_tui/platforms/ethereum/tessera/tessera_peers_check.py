@@ -77,7 +77,7 @@ def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> boo
     waits = len(answering_managers) < len(with_health(endpoints)) or any(
         len(manager.known | manager.keys) <= others for manager in answering_managers
     )
-    return look.sight is not None and waits
+    return look.probe_log is not None and waits
 
 
 def compare(
@@ -151,8 +151,8 @@ def _report_unknown_managers(
 
 def _report_silent_manager(look: PodReport, endpoint: Endpoint) -> CheckResult:
     host, port = health_address(endpoint)
-    if look.sight is None or NO_PROGRAM in _read_answers(look, endpoint):
-        reason = look.skipped if look.sight is None else "the probe image does not include curl"
+    if look.probe_log is None or NO_PROGRAM in _read_answers(look, endpoint):
+        reason = look.skipped if look.probe_log is None else "the probe image does not include curl"
         return CheckResult(
             id=MANAGERS,
             cluster=endpoint.cluster,
@@ -178,7 +178,7 @@ def _report_silent_manager(look: PodReport, endpoint: Endpoint) -> CheckResult:
 
 
 def _read_answers(look: PodReport, endpoint: Endpoint) -> list[str]:
-    return [] if look.sight is None else look.sight.answers(*health_address(endpoint))
+    return [] if look.probe_log is None else look.probe_log.answers(*health_address(endpoint))
 
 
 def _split_keys(text: str) -> frozenset[str]:
