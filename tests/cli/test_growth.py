@@ -104,7 +104,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert operator.diff() == {}
 
     # a version: all nodes, in place; genesis and volumes stay
-    operator.document["platform"]["version"] = "26.10.3"
+    operator.document["platform"]["version"] = "26.11.3"
     diff = operator.diff()
     nodes = {name for name in diff if "validator-" in name or "member" in name}
     assert set(diff) == nodes

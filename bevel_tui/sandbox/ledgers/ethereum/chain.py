@@ -343,7 +343,7 @@ class Ledger:
 
     def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
         """The key of the validator that proposed a block. None for the first block, or if no validator runs."""
-        validators = self.current(node.genesis)
+        validators = self._find_tally(node.genesis).validators
         keys = {other.key.address: other.key for other in self.nodes() if other.key.address in validators}
         return keys[sorted(keys)[number % len(keys)]] if number and keys else None
 
