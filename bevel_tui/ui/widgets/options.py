@@ -142,3 +142,7 @@ class RadioList(DescribedOptions):
         for name, title, help_text in self._entries:
             if name is not None:
                 self.replace_option_prompt(name, draw_radio(title, help_text, is_chosen=name == event.option_id))
+
+    def render_line(self, y: int) -> Strip:
+        """Draw a line. Without the focus there is no cursor, so each entry keeps its colours."""
+        return super().render_line(y) if self.has_focus else OptionList.render_line(self, y)
