@@ -39,7 +39,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
         await click(pilot, "enter Save")
     network = deployed.calls[0][0]
     assert network == load.load("fabric-network.yaml")
-    assert [cluster.domain for cluster in network.clusters] == ["auto", "auto"]
+    assert all(cluster.domain.endswith(".sslip.io") for cluster in network.clusters)
     assert [organization.cluster for organization in network.organizations] == ["oslo", "rome", "rome"]
     assert network.pods.size == "small"
 

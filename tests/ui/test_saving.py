@@ -149,7 +149,7 @@ async def test_e_takes_over_what_the_editor_has_written(
     editor.write_text("import sys\nopen(sys.argv[1], 'a').write('monitoring: {}  # typed\\n')\n")
     monkeypatch.setenv("VISUAL", f"{sys.executable} {editor}")
     monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
-    async with running(app, (120, 40)) as pilot:
+    async with running(app, (120, 50)) as pilot:
         app.push_screen(screen_of("review", setup))
         await press(pilot, "1", "e")
         shows(pilot, "monitoring: {}")

@@ -141,6 +141,7 @@ def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
         person.text("East!\r")
         person.wait("Error: must be a DNS name")
         person.text("eastern.example.test\r")
+        person.wait("]:")
         # every other proposal as it is
         while not person.said("Preset file [plain.yaml]:"):
             person.keys("Enter")
