@@ -93,7 +93,7 @@ class Registry:
         self.owner = owner
         self.asked: list[str] = []
 
-    async def texts(self, name: str) -> tuple[str, ...]:
+    async def texts(self, name: str, view: Any) -> tuple[str, ...]:
         self.asked.append(name)
         mine = self.owner is not None and name == "a-*.e.example.com"
         return (f"heritage=external-dns,external-dns/owner={self.owner}",) if mine else ()
