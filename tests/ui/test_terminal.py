@@ -135,24 +135,24 @@ def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
         person.wait("What do you want to do?", "1. New network in simulated", "Number [1]:")
         person.keys("Enter")
         person.wait("Step 2 of 6. Ledger", "Number [1]:")
-        while not person.said("Domain of east [east.example.test]:"):
+        while not person.said("Network name [besu-network]:"):
             person.keys("Enter")
             person.wait("]:")
         person.text("East!\r")
-        person.wait("Error: must be a DNS name")
-        person.text("eastern.example.test\r")
+        person.wait("Error: ")
+        person.text("eastern\r")
         person.wait("]:")
         # every other proposal as it is
         while not person.said("Preset file [plain.yaml]:"):
             person.keys("Enter")
             person.wait("]:")
         person.keys("Enter")
-        person.wait("eastern.example.test:15010", " ok")
+        person.wait("east.example.test:15010", " ok")
         assert person.ended() == 0
         assert "\x1b" not in person.written
     assert not sandboxes(tmp_path)
     network = api.load(str(tmp_path / "plain.yaml"))
-    assert network.clusters[0].domain == "eastern.example.test"
+    assert network.name == "eastern"
     assert plan_of_run(tmp_path) == api.plan(network).id
 
 
