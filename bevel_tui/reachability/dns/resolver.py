@@ -105,6 +105,8 @@ class Resolver:
         if listed_addresses := self._find_in_hosts_file(name):
             return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
         public = await self._look_up_publicly(name, _depth)
+        if self.authorities:
+            return public
         # while the public servers differ, a resolver may ask the one that lacks the name
         if (accept is not None and accept(public)) or public.outcome == "disagree" or "." not in name:
             return public
