@@ -81,7 +81,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.looks("organizations", "orderer")
         await ann.steps("ctrl+r", "ctrl+n", "d")
         await ann.waits_for_run(1)
-        await ann.looks("deployed", "is deployed", "Resolves", "Ledger ✓")
+        await ann.looks("deployed", "is deployed", "host names can be reached", "✓ Ledger")
 
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")
