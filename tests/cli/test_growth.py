@@ -17,7 +17,8 @@ import yaml
 from tests.cli.connecting import handshakes, leaked, profiles
 from tests.cli.operating import Operator, Run, applied, touched, validators, versions
 
-pytestmark = pytest.mark.sandbox
+# Each test runs a dozen deployments, which can take longer than the usual limit on a busy machine.
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1200)]
 
 ROOT = Path(__file__).parents[2]
 
