@@ -86,7 +86,7 @@ def outcome(case: dict[str, Any]) -> dict[str, Any]:
             if not after[name].once and list(value_differences(before[name].values, after[name].values))
         },
         "remove": names,
-        "refuse": {one.path: one.name for one in refused},
+        "refuse": {one.path or one.name: one.name for one in refused},
     }
 
 

@@ -26,5 +26,5 @@ expect:
   - west/gateway
   - west/carrier-net/carrier-ca
   refuse:
-    channel allchannel: channel/allchannel
-    channel audit: channel/audit
+    channel/allchannel: channel/allchannel
+    channel/audit: channel/audit
