@@ -195,7 +195,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         app = BevelApp(build_screen(api.watch(kubeconfig=kubeconfig), kubeconfig=kubeconfig, probe=None))
         async with running(app, (80, 24)) as pilot:
             ann = Operator(app, pilot)
-            await ann.sees("No problems")
+            await ann.sees("UNKNOWN", "validator-1")  # without checks, no node is asked
             await ann.presses("E")
             await ann.sees("Nothing would change")
             await ann.steps("escape", "C")
