@@ -106,9 +106,12 @@ def test_there_are_cases() -> None:
 @pytest.mark.parametrize("preset", sorted(p.stem for p in PRESETS.glob("*.yaml")))
 def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
     wanted = network(yaml.safe_load((PRESETS / f"{preset}.yaml").read_text()))
-    assert build(wanted, Past.of(wanted)).id == build(wanted).id
     past = Past.of(wanted)
-    assert of_data(to_data(past), wanted) == past
+    stored = of_data(to_data(past), wanted)
+    assert stored == past
+    assert build(wanted, stored).id == build(wanted).id
+    # only the run that creates a Besu genesis gathers the validators of the other organizations for it
+    assert (build(wanted, past).id != build(wanted).id) == (preset == "besu-consortium")
     assert list_effects(past, wanted) == ()
 
 
