@@ -29,7 +29,9 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
         facts["not-from"] = " ".join(health.blocked)
     if health.answer == "yes" and not health.reason and line.status != "ok":
         summary += f", but {line.summary}"
-    elif line.summary and not health.reason:
+    elif line.summary and not (
+        health.reason and health.nodes
+    ):  # some platforms describe no nodes, and only have checks
         summary += f"; {line.summary}"
     changes: dict[str, object] = {"summary": summary, "facts": facts}
     if health.stopped or health.cuts or health.blocked or any(state.silent_programs for state in health.nodes):
