@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.health.model import (
     rank_verdict,
 )
 from bevel_tui.diagnosis.health.partitions import count_seen, describe_cuts, find_cuts, list_peer_reports
-from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links
+from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, find_broken_links, list_other_ledgers
 from bevel_tui.diagnosis.health.services import YES, ServiceJudge, describe_unasked
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
@@ -26,7 +26,6 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 #: ids of checks
 WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
-_OTHER_LEDGER = ("ledger-other-genesis", "ledger-other-chain")
 
 
 def judge_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
@@ -81,7 +80,7 @@ def _judge_paths(
     snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, states: tuple[NodeState, ...]
 ) -> Health:
     # nodes of different ledgers refuse each other over a link that works
-    has_two_ledgers = any(check.code in _OTHER_LEDGER for check in snapshot.checks)
+    has_two_ledgers = bool(list_other_ledgers(snapshot))
     cuts = frozenset() if has_two_ledgers else find_cuts(snapshot, shape, states)
     links = tuple(find_broken_links(snapshot, network, shape, states))
     judge = ServiceJudge(snapshot, shape, states, cuts)

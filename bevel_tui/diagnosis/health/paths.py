@@ -36,8 +36,7 @@ def find_broken_links(
         if state.state == "down":
             yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
         elif stays_behind(snapshot, shape, state, states):
-            count = count_missing_blocks(state, states)
-            yield BrokenLink("blocks", state, f"{state.node} stays {count} block{'s' * (count != 1)} behind")
+            yield BrokenLink("blocks", state, _describe_lag(snapshot, state, states))
         elif failures and state.state != "absent":
             endpoints = list_client_endpoints(network, shape, state)
             tests = ((check, endpoint) for check in failures for endpoint in endpoints if _is_test_of(check, endpoint))
@@ -50,6 +49,20 @@ def find_broken_links(
                     else f"the {link} of {state.node} fails"
                 )
                 yield BrokenLink(link, state, f"{clause} ({check.summary.rstrip('.')})", endpoint.host)
+
+
+def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
+    """The checks that have found a node with another genesis block or chain id."""
+    return [check for check in snapshot.checks if check.code in {"ledger-other-genesis", "ledger-other-chain"}]
+
+
+def _describe_lag(snapshot: Snapshot, state: NodeState, states: Sequence[NodeState]) -> str:
+    """The blocks of two ledgers cannot be compared, so a different ledger is the cause and the lag is not."""
+    for check in list_other_ledgers(snapshot):
+        if check.cluster == state.cluster:
+            return f"{state.node} cannot follow the chain ({check.summary})"
+    count = count_missing_blocks(state, states)
+    return f"{state.node} stays {count} block{'s' * (count != 1)} behind"
 
 
 def list_client_endpoints(network: NetworkFacts, shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
