@@ -110,7 +110,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     assert len(applied) == 16
     assert all(event["chart_source"] and event["chart_digest"].startswith("sha256:") for event in applied)
     checks = [event["result"] for event in events if event["type"] == "check-done"]
-    assert {check["status"] for check in checks} == {"ok"}
+    assert [(check["id"], check["summary"]) for check in checks if check["status"] != "ok"] == []
     assert {check["cluster"] for check in checks} == {"east", "west"}
 
     # again: nothing moves

@@ -43,13 +43,21 @@ async def judge_ledger(
     *,
     holds_lease: bool = False,
 ) -> CheckResult | None:
-    """The check ``ledger-works``, after the other `results`. It is repeated for `retry` seconds while only this line fails.
+    """The check ``ledger-works``, after the other `results`.
+
+    It is repeated for `retry` seconds while only this line fails, and once if only this line warns.
 
     None if no cluster can forward ports. `holds_lease`: the caller is the run that changes the network.
     """
     deadline = time.monotonic() + retry
+    # A node that has just started, or one slow answer, can cause a warning that is outdated when the run ends.
+    may_repeat_warning = retry >= _AGAIN and all(result.status in {"ok", "skipped"} for result in results)
     while snapshot := await _read_snapshot(network, plan, clusters, results, holds_lease=holds_lease):
         (line,) = list_ledger_lines(snapshot)
+        if line.status == "warning" and may_repeat_warning:
+            may_repeat_warning = False
+            await asyncio.sleep(_AGAIN)
+            continue
         has_other_failure = any(result.status == "failed" for result in results)
         if line.status != "failed" or has_other_failure:
             return line
