@@ -19,7 +19,7 @@ import bevel_tui
 
 _PRODUCT = str(Path(bevel_tui.__file__).parent) + os.sep
 #: the sandbox and local clusters have kubeconfig files of their own, which are theirs to remove
-_OWN = (f"{_PRODUCT}sandbox{os.sep}", f"{_PRODUCT}local{os.sep}", f"{_PRODUCT}clusters{os.sep}local_networks.py")
+_OWN = (f"{_PRODUCT}sandbox{os.sep}", f"{_PRODUCT}clusters{os.sep}local")
 _WRITES = os.O_WRONLY | os.O_RDWR | os.O_TRUNC | os.O_APPEND
 #: events that change a file or its name, and which arguments are paths
 _CHANGES = {"os.rename": (0, 1), "os.remove": (0,), "os.truncate": (0,), "os.chmod": (0,), "os.utime": (0,)}

@@ -182,8 +182,9 @@ def test_two_operators_without_a_common_kubeconfig(
         assert operator.process.wait(60) == 0, last
         assert last["type"] == "run-finished"
         checks = [event["result"] for event in operator.events if event["type"] == "check-done"]
-        # the operator who is done first cannot send a transaction to the other one yet
-        asked = [check for check in checks if (check["id"], check["status"]) != ("ledger-transaction", "skipped")]
+        # the operator who is done first cannot send a transaction to the other one yet, and neither sees the other's nodes
+        unknown = {("ledger-transaction", "skipped"), ("ledger-works", "skipped")}
+        asked = [check for check in checks if (check["id"], check["status"]) not in unknown]
         assert {(check["cluster"], check["status"]) for check in asked} == {(operator.cluster, "ok")}
         acted = {event["cluster"] for event in operator.events if event["type"] == "release-applied"}
         assert acted == {operator.cluster}

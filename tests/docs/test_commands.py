@@ -42,7 +42,6 @@ NOT_HERE = {
     r"bevel-tui demo$": ".ci/run takes it from the README, and tests/ui/test_demo.py walks its screens",
     r"\.venv/bin/pytest": "the tests themselves",
     r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for whoever changes the program; writes into the clone",
-    r"python -m tests\.cluster\.binary": "builds a program for five minutes; .ci/run does",
     r"git (diff|pull)": "for whoever changes the program",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
