@@ -14,6 +14,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     DIRECT_PEERS,
     JAVA_BASE64,
     PATIENT_LIVENESS,
+    PEER_NAMES,
     SAVED_POOL,
     SETTINGS_CHECKSUM,
     STARTUP_PROBE,
@@ -42,6 +43,7 @@ SAFE_BASE64 = Correction(
     "Java can decode Base64 with code that has the vulnerability CVE-2026-114938.",
     is_security=True,
 )
+LATE_DNS = Correction("besu-late-dns", "A node that starts while DNS is unavailable never dials its peers.")
 
 _IS_ALIVE = {"httpGet": {"path": "/liveness", "port": rpc_interfaces.HTTP_PORT}, "timeoutSeconds": 10}
 #: half an hour, because a new version may convert the database first
@@ -66,7 +68,9 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     probes = (PATIENT_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (PATIENT_LIVENESS,)
     for correction, patches in ((PATIENT_PROBES, probes), (KEPT_POOL, (SAVED_POOL,)), (SAFE_BASE64, (JAVA_BASE64,))):
         step = mark_correction(correction, step, replace(step, patches=(*step.patches, *patches)))
-    return step
+    if not network.has_current_defaults:
+        return step
+    return mark_correction(LATE_DNS, step, replace(step, patches=(*step.patches, PEER_NAMES)))
 
 
 def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:

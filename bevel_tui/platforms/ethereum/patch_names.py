@@ -10,6 +10,7 @@ SETTINGS_CHECKSUM = "besu-settings-checksum"
 PEER_RETRY = "besu-peer-retry"
 PATIENT_LIVENESS, STARTUP_PROBE = "besu-patient-liveness", "besu-startup-probe"
 SAVED_POOL, JAVA_BASE64 = "besu-saved-pool", "besu-java-base64"
+PEER_NAMES = "besu-peer-names"
 ALL_VALIDATORS = "besu-all-validators"
 CHAIN_RULES, GAS_TARGET = "besu-chain-rules", "besu-gas-target"
 #: the patch, and the variable that its script sets

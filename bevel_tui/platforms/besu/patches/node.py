@@ -20,6 +20,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     JAVA_BASE64,
     KEYS_ONCE,
     PATIENT_LIVENESS,
+    PEER_NAMES,
     PEER_RETRY,
     PEERS_VARIABLE,
     SAVED_POOL,
@@ -222,6 +223,17 @@ def avoid_native_base64(tree: Tree) -> Tree:
     [besu-node/templates/node-statefulset.yaml]
     """
     return _replace_if_found(tree, _NODE, _START, r'\1export JAVA_OPTS="-XX:-UseBASE64Intrinsics $JAVA_OPTS"\n\g<0>')
+
+
+@define_patch(PEER_NAMES, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS, DIRECT_PEERS))
+def wait_for_peer_names(tree: Tree) -> Tree:
+    """Start Besu when its peers' names resolve, or after a minute. After an outage, the cluster's DNS may start later.
+
+    [besu-node/templates/node-statefulset.yaml]
+    """
+    script = read_script(besu.__file__, "wait_for_peer_names.sh")
+    call = f'wait_for_peer_names "${{{PEERS_VARIABLE}:-/config/static/static-nodes.json}}" 60\n'
+    return _replace_if_found(tree, _NODE, _START, indent(script + call, r"\g<1>") + r"\g<0>")
 
 
 @define_patch(
