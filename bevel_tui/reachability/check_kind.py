@@ -1,10 +1,16 @@
-"""Kinds of check and of failure, which docs/reference/checks.md lists, and the verdict of one attempt."""
+"""What all checks share: their categories, and the verdict of one attempt. `check_kinds.toml` describes each check."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
 from bevel_tui.records.checks import Category, CheckStatus
+
+#: The checks of what a network offers to strangers. Those of `check` try no login, which can issue a certificate or
+#: lock an identity.
+EXPOSURE_ROUTE = "exposure-route"
+EXPOSURE_OBJECTS = "exposure-objects"
+EXPOSURE_CERTIFICATES = "exposure-certificates"
 
 _BY_PREFIX: tuple[tuple[str, Category], ...] = (
     ("dns-", "dns"),
@@ -24,30 +30,6 @@ _BY_PREFIX: tuple[tuple[str, Category], ...] = (
 def category_of(check: str) -> Category:
     """The category of a check, by its id. Checks of ledgers have no entry and use the default."""
     return next((category for prefix, category in _BY_PREFIX if check.startswith(prefix)), "ledger")
-
-
-@dataclass(frozen=True, slots=True)
-class Failure:
-    """A kind of failure or warning: its stable `code` and its meaning."""
-
-    code: str
-    meaning: str
-
-
-@dataclass(frozen=True, slots=True)
-class CheckKind:
-    """A kind of check. If a check in `needs` has failed, this one is skipped with that reason.
-
-    `failures` are the possible codes of its results.
-    """
-
-    id: str
-    question: str
-    target: str
-    evidence: str
-    failing: str
-    needs: tuple[str, ...] = ()
-    failures: tuple[Failure, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

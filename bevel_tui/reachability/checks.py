@@ -15,9 +15,9 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mappi
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from bevel_tui.reachability import connection_probes, exposure_kinds
+from bevel_tui.reachability import connection_probes
 from bevel_tui.reachability.address_choice import choice
-from bevel_tui.reachability.check_kind import CheckOutcome, category_of
+from bevel_tui.reachability.check_kind import EXPOSURE_ROUTE, CheckOutcome, category_of
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address
@@ -229,7 +229,7 @@ class _Run:
                 lambda: report_as_consequence(self._check_protocol(endpoint, target), cause),
             )
             if endpoint.probe in self.exposure_probes and spoke.passed:
-                await self.edge(exposure_kinds.ROUTE, endpoint.url, lambda: self._check_exposure(endpoint, target))
+                await self.edge(EXPOSURE_ROUTE, endpoint.url, lambda: self._check_exposure(endpoint, target))
             if endpoint.probe == self.nodes.probe:
                 await self._check_ledger(endpoint, target, spoke)
 
@@ -253,7 +253,7 @@ class _Run:
     async def _check_exposure(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         """Whether a route answers administration. No answer proves nothing, and the check of the protocol reports it."""
         ask = self.exposure_probes[endpoint.probe]
-        verdict = await self._run_probe(exposure_kinds.ROUTE, endpoint, ask(endpoint, target, self._trust(endpoint)))
+        verdict = await self._run_probe(EXPOSURE_ROUTE, endpoint, ask(endpoint, target, self._trust(endpoint)))
         if verdict.status == "failed":
             return CheckOutcome("skipped", f"not checked: {verdict.words}", verdict.evidence)
         return replace(verdict, facts={**verdict.facts, "organization": endpoint.organization})

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.dns.external_dns import (
-    EXTERNAL_DNS_KIND,
     ExternalDnsFacts,
     find_controllers,
     judge,
@@ -99,11 +99,11 @@ def test_each_is_told_by_its_own_code(facts: ExternalDnsFacts, code: str | None,
     verdict = judge(facts)
     assert (verdict.code, verdict.status) == (code, status)
     assert (verdict.remedy is None) == (status == "ok")
-    assert code is None or code in {failure.code for failure in EXTERNAL_DNS_KIND.failures}
+    assert code is None or code in {failure.code for failure in BY_ID["external-dns"].failures}
 
 
 def test_every_code_is_produced() -> None:
-    assert {code for _, code, _ in CASES} - {None} == {failure.code for failure in EXTERNAL_DNS_KIND.failures}
+    assert {code for _, code, _ in CASES} - {None} == {failure.code for failure in BY_ID["external-dns"].failures}
 
 
 OLD, NEW = (f"external-dns{part}.kubernetes.io/hostname" for part in (".alpha", ""))

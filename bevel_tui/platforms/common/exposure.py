@@ -1,7 +1,7 @@
 """What the objects of a namespace offer to strangers. Pure.
 
 The checks judge what the cluster holds, not what bevel-tui has recorded, so that they also hold for adopted networks and
-for objects that somebody has changed. A weakness is a `Problem` with a code of `reachability.exposure_kinds`. Its evidence
+for objects that somebody has changed. A weakness is a `Problem` with a code of the check `exposure-objects`. Its evidence
 names objects, never a password, and it has a remedy only if `bevel-tui close` cannot remove it.
 """
 

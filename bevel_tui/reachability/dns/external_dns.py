@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.reachability.check_kind import CheckKind, CheckOutcome, Failure
+from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import external_dns_log
 from bevel_tui.records.gateways.external_dns_annotations import (
     ANNOTATIONS,
@@ -28,36 +28,6 @@ CHECK = "external-dns"
 
 #: providers that accept an asterisk only as a whole label (kubernetes-sigs/external-dns, issues 2922 and 3028)
 _STRICT = frozenset({"azure", "azure-dns", "azure-private-dns", "pdns"})
-
-EXTERNAL_DNS_KIND = CheckKind(
-    CHECK,
-    "Does external-dns manage the domain's records?",
-    "a domain whose mode is external-dns",
-    "The controller's Deployment with its sources, domain filters and owner ID; its permissions; the "
-    "annotation on the gateway's Service; the owner in the TXT records; while the record is missing, the last error in the controller's log.",
-    "No controller is running, the controller's filters exclude this domain, its DNS provider returns errors, or the record belongs to another owner.",
-    ("lb-address",),
-    (
-        Failure("external-dns-absent", "the cluster has no external-dns Deployment"),
-        Failure("external-dns-not-ready", "external-dns has no ready pod"),
-        Failure("external-dns-credentials", "the Secret with the credentials of external-dns does not exist"),
-        Failure("external-dns-error", "the record is missing or outdated, and external-dns logs an error; "
-                                      "warning if the zone's name servers cannot be asked"),
-        Failure("external-dns-source", "the external-dns options exclude the gateway's Service (--source, --namespace,"
-                                       " --service-type-filter, --annotation-filter, --label-filter)"),
-        Failure("external-dns-domain-filter", "the external-dns options exclude the domain (--domain-filter)"),
-        Failure("external-dns-rights", "the external-dns ServiceAccount does not have permission to list Services"),
-        Failure("external-dns-annotation", "the annotation on the gateway's Service does not include the domain name"),
-        Failure("external-dns-owner-shared", "the controllers in two clusters have the same owner ID and "
-                                             "remove each other's records"),
-        Failure("external-dns-not-owner", "the TXT record lists another external-dns instance as the owner"),
-        Failure("external-dns-unowned", "the record has no owner, so external-dns does not change it; warning"),
-        Failure("external-dns-wildcard", "the provider rejects TXT records named a-*, so external-dns "
-                                         "cannot create the wildcard record"),
-        Failure("external-dns-blind", "external-dns cannot read existing records, so it never removes records and may "
-                                      "overwrite other owners' records (rfc2136 without zone transfers); warning"),
-    ),
-)  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.exposure_kinds import OBJECTS
+from bevel_tui.reachability.check_kind import EXPOSURE_OBJECTS
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
@@ -48,7 +48,7 @@ async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIter
         lists = await gather_all(_list_objects(access, version, kind, namespace) for kind, version in kinds.items())
         objects = NamespaceObjects({kind: items for kind, items in zip(kinds, lists, strict=True) if items is not None})
         result = CheckResult(
-            id=OBJECTS,
+            id=EXPOSURE_OBJECTS,
             category="exposure",
             cluster=access.name,
             target=f"organization {organization.name}",

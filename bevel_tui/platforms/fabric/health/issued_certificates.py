@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, ca_admi
 from bevel_tui.platforms.fabric.exposure.password_steps import list_identities
 from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
-from bevel_tui.reachability.exposure_kinds import CERTIFICATES
+from bevel_tui.reachability.check_kind import EXPOSURE_CERTIFICATES
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY
 from bevel_tui.records.network import Network, Organization
@@ -80,7 +80,7 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
     for kind, details in read_reports(answer.lines):
         reports[kind].append(details)
     result = CheckResult(
-        id=CERTIFICATES,
+        id=EXPOSURE_CERTIFICATES,
         category="exposure",
         cluster=organization.cluster,
         target=f"the CA of {organization.name}",
