@@ -7,6 +7,9 @@ from __future__ import annotations
 
 import json
 import re
+import tomllib
+from functools import cache
+from pathlib import Path
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import kubectl
@@ -24,88 +27,14 @@ class AdmissionRefusal(NamedTuple):
     words: re.Pattern[str]
     code: str
     why: str
-    look: str
+    arguments: str
 
 
-_REFUSALS = (
-    AdmissionRefusal(
-        re.compile(r"exceeded quota"), "QUOTA", "the quota for namespace {ns} is exhausted", "describe resourcequota"
-    ),
-    AdmissionRefusal(
-        # plugin/pkg/admission/resourcequota: pods of these classes need a quota that allows them
-        re.compile(r"insufficient quota to match these scopes: (?P<scopes>.+)"),
-        "QUOTA",
-        "no quota in namespace {ns} allows pods with the scopes {scopes}",
-        "describe resourcequota",
-    ),
-    AdmissionRefusal(
-        # plugin/pkg/admission/priority/admission.go
-        re.compile(r"no PriorityClass with name (?P<priority>\S+) was found"),
-        "WL-CREATE",
-        "PriorityClass {priority} does not exist",
-        "create priorityclass {priority} --value=1000",
-    ),
-    AdmissionRefusal(
-        re.compile(
-            r"(?P<words>(?:(?:minimum|maximum) \S+ usage per (?:Container|Pod)|(?:[\w./-]+ max )?limit to request ratio per)[^\]]*)"
-        ),
-        "LIMIT",
-        "a LimitRange in namespace {ns} does not allow their resources: {words}",
-        "describe limitrange",
-    ),
-    AdmissionRefusal(
-        # kyverno: pkg/webhooks/utils/block.go GetBlockedMessages
-        re.compile(
-            r"blocked due to the following policies (?P<policy>[\w.-]+): (?:[\w.-]+: )?['\"]?(?:validation (?:error|failure): )?(?P<words>.+)"
-        ),
-        "WH-DENIED",
-        "Kyverno policy {policy} rejects them: {words}",
-        "get clusterpolicies,policies",
-    ),
-    AdmissionRefusal(
-        # gatekeeper: pkg/webhook/policy.go "[constraint] message"
-        re.compile(r"denied the request: \[(?P<policy>[\w.-]+)\] (?P<words>.+)"),
-        "WH-DENIED",
-        "Gatekeeper policy {policy} rejects them: {words}",
-        "get constraints",
-    ),
-    AdmissionRefusal(
-        # apiserver/pkg/admission/plugin/webhook/errors/statuserror.go
-        re.compile(r'admission webhook "(?P<webhook>[^"]+)" denied the request(?:: (?P<words>.+))?'),
-        "WH-DENIED",
-        "webhook {webhook} rejects them: {words}",
-        "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
-    ),
-    AdmissionRefusal(
-        # apiserver/pkg/admission/plugin/policy/validating: "ValidatingAdmissionPolicy 'P' with binding 'B' denied request"
-        re.compile(
-            r"ValidatingAdmissionPolicy '(?P<policy>[^']+)'(?: with binding '[^']+')? denied request: (?P<words>.+)"
-        ),
-        "WH-DENIED",
-        "policy {policy} rejects them: {words}",
-        "get validatingadmissionpolicy {policy} -o yaml",
-    ),
-    AdmissionRefusal(
-        # apiserver/pkg/admission/plugin/webhook: NewCallWebhookError
-        re.compile(r'failed calling webhook "(?P<webhook>[^"]+)"'),
-        "WL-CREATE",
-        "webhook {webhook} cannot be called: {core}",
-        "get validatingwebhookconfigurations,mutatingwebhookconfigurations",
-    ),
-    AdmissionRefusal(
-        # openshift/apiserver-library-go: securitycontextconstraints/sccadmission
-        re.compile(r"unable to validate against any security context constraint"),
-        "POD-SCC",
-        "no OpenShift security context constraint allows them for ServiceAccount {account}",
-        "create rolebinding bevel-{constraint} --clusterrole=system:openshift:scc:{constraint} --serviceaccount={ns}:{account}",
-    ),
-    AdmissionRefusal(
-        re.compile(r"violates PodSecurity(?: \S+: (?P<words>.+))?"),
-        "POD-SECURITY",
-        "the Pod Security level of namespace {ns} does not allow them: {words}",
-        "label namespace {ns} pod-security.kubernetes.io/enforce={level} --overwrite",
-    ),
-)
+@cache
+def _read_refusals() -> tuple[AdmissionRefusal, ...]:
+    entries = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))["refusal"]
+    return tuple(AdmissionRefusal(re.compile(entry.pop("words")), **entry) for entry in entries)
+
 
 #: reasons of a policy that could not be evaluated, and says nothing about the pod
 _BROKEN_POLICY = re.compile(
@@ -152,7 +81,7 @@ _ADVICE = {
 
 def find_refusal(message: str) -> AdmissionRefusal | None:
     """Return the kind of refusal in a message of the API server. None if it is unknown."""
-    return next((refusal for refusal in _REFUSALS if refusal.words.search(message)), None)
+    return next((refusal for refusal in _read_refusals() if refusal.words.search(message)), None)
 
 
 def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, account: str = "default") -> Problem:
@@ -174,7 +103,7 @@ def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, acc
     raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
     remedy = _choose_remedy(refusal.code, parts, match[0] if match else "")
     return Problem(
-        refusal.why.format(**parts), remedy, code=refusal.code, command=raised or refusal.look.format(**parts)
+        refusal.why.format(**parts), remedy, code=refusal.code, command=raised or refusal.arguments.format(**parts)
     )
 
 

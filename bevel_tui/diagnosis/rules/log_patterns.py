@@ -60,7 +60,6 @@ def list_log_entries() -> tuple[Entry, ...]:
             code=pattern.code,
             cause=pattern.cause,
             remedy=Advice(pattern.remedy),
-            also=pattern.also.pattern if pattern.also else "",
             is_final=pattern.final,
             reasons=pattern.reasons,
         )

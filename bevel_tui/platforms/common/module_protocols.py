@@ -14,7 +14,6 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.image_build import ImageBuild
-    from bevel_tui.platforms.common.log_pattern import LogPattern
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
@@ -46,7 +45,6 @@ Part = Literal[
     "checks",
     "certificates",
     "renewal",
-    "log_patterns",
     "adoption",
     "ledger_reader",
     "contracts",
@@ -259,13 +257,6 @@ class Certificates(Protocol):
         """The instructions as sentences. `secret` and `key` are the certificate's place. `authority`: it belongs to a
         CA. `vault`: the network also stores its keys in Vault."""
         ...
-
-
-class LogPatterns(Protocol):
-    """Module `log_patterns`: log lines of the charts' containers that name a cause."""
-
-    #: the first pattern that matches a log is used
-    PATTERNS: Sequence[LogPattern]
 
 
 class Adoption(Protocol):

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
+from bevel_tui.platforms.common.log_pattern import LogPattern, read_log_patterns
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.records.fields import Model
@@ -16,7 +17,6 @@ if TYPE_CHECKING:
     from types import ModuleType
 
     from bevel_tui.platforms.common.checks import Checks
-    from bevel_tui.platforms.common.log_pattern import LogPattern
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.module_protocols import (
         Adoption,
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
         InBevelYaml,
         LedgerChecks,
         LedgerReader,
-        LogPatterns,
         MemberReader,
         Members,
         Part,
@@ -243,9 +242,8 @@ class Platform(PlatformNaming):
         return cast("RenewalModule | None", self._load_optional("renewal"))
 
     def log_patterns(self) -> Sequence[LogPattern]:
-        """Patterns for log lines that name a cause."""
-        module = cast("LogPatterns | None", self._load_optional("log_patterns"))
-        return () if module is None else module.PATTERNS
+        """Patterns for log lines that name a cause. The first one that matches a log is used."""
+        return read_log_patterns(self.name.replace("-", "_"))
 
     def adoption(self) -> Adoption | None:
         """Module `adoption`, if the platform has one."""

@@ -42,7 +42,6 @@ PLATFORM = Platform(
         "change_rules": "bevel_tui.platforms.corda.change_rules",
         "planner": "bevel_tui.platforms.corda.planner",
         "certificates": "bevel_tui.platforms.corda.certificates",
-        "log_patterns": "bevel_tui.platforms.corda.log_patterns",
         "checks": "bevel_tui.platforms.corda.checks",
         "ledger_reader": "bevel_tui.platforms.corda.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.corda.bevel_yaml",

@@ -87,7 +87,6 @@ PLATFORM = Platform(
         "early_starts": "bevel_tui.platforms.fabric.steps.early_starts",
         "renewal": "bevel_tui.platforms.fabric.renewal.plan_renewal",
         "certificates": "bevel_tui.platforms.fabric.renewal.certificates",
-        "log_patterns": "bevel_tui.platforms.fabric.log_patterns",
         "checks": "bevel_tui.platforms.fabric.health.checks",
         "ledger_reader": "bevel_tui.platforms.fabric.ledger.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.fabric.network_yaml.bevel_yaml",

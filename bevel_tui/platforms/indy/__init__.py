@@ -61,7 +61,6 @@ PLATFORM = Platform(
         "planner": "bevel_tui.platforms.indy.planner",
         "changes": "bevel_tui.platforms.indy.network_changes",
         "history": "bevel_tui.platforms.indy.history",
-        "log_patterns": "bevel_tui.platforms.indy.log_patterns",
         "checks": "bevel_tui.platforms.indy.checks",
         "ledger_reader": "bevel_tui.platforms.indy.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.indy.bevel_yaml",

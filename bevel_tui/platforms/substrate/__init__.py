@@ -44,7 +44,6 @@ PLATFORM = Platform(
         "members": "bevel_tui.platforms.substrate.members",
         "change_rules": "bevel_tui.platforms.substrate.change_rules",
         "planner": "bevel_tui.platforms.substrate.planner",
-        "log_patterns": "bevel_tui.platforms.substrate.log_patterns",
         "checks": "bevel_tui.platforms.substrate.checks",
         "ledger_reader": "bevel_tui.platforms.substrate.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.substrate.bevel_yaml",
