@@ -36,7 +36,11 @@ def advise_credentials(context: str, namespace: str, secret: str, key: str, *, e
     """The command that fills a Secret from a file named `key`, so that no credential is an argument. `exists`: the Secret lacks only the key."""
     start = kubectl(context, namespace)
     command = f"{start} create secret generic {quoted(secret)} --from-file={quoted(key or 'FILE')}"
-    return f"{command} --dry-run=client -o yaml | {start} apply --server-side -f -" if exists else command
+    if not exists:
+        return command
+    # `kubectl apply`, also on the server's side, would remove the keys that the Secret's owner has applied.
+    patch = f"{start} patch secret {quoted(secret)} --type merge --patch-file /dev/stdin"
+    return f"{command} --dry-run=client -o json | {patch}"
 
 
 def announced(service: Object | None, *annotations: str) -> tuple[str, ...]:
