@@ -29,6 +29,14 @@ _INSTRUCTION = """\
 # It creates missing namespaces, and leaves existing ones as they are. Before you use kubectl apply instead, delete the
 # Namespaces that already exist from this file. Otherwise they lose the labels of earlier applies, such as Pod Security.
 """
+_GATEWAY_NOTE = """\
+#
+# These roles are NOT enough to install the gateway or external-dns. Kubernetes lets a user create their ClusterRoles
+# only with every permission that they grant, or with the verbs escalate and bind. Both are close to cluster-admin.
+# Install them for the user instead, who then sets clusters[].existing_gateway and removes dns.external_dns.
+"""
+#: what lets a user create and bind a ClusterRole with permissions that the user does not have
+_GRANT_ANY = tuple(Need(None, _RBAC, "clusterroles", verb) for verb in ("escalate", "bind"))
 #: resources of a namespace that the diagnosis reads, by API group
 _DIAGNOSED = {
     "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
@@ -69,7 +77,10 @@ async def find_missing_roles(
                 # complete roles, because they replace those that the owner applied for an earlier preset
                 rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
                 if objects := await _make_objects(access, rights, f"bevel-tui-{network.name}", own_steps):
-                    manifests[cluster] = _INSTRUCTION + yaml.safe_dump_all(objects, sort_keys=False)
+                    has_cluster_roles = Need(None, _RBAC, "clusterroles", "create") in needs
+                    is_incomplete = has_cluster_roles and await find_missing_rights(access.client, _GRANT_ANY)
+                    note = _GATEWAY_NOTE if is_incomplete else ""
+                    manifests[cluster] = _INSTRUCTION + note + yaml.safe_dump_all(objects, sort_keys=False)
             except ApiError as error:
                 raise cluster_error(access.client, error) from None
         return manifests

@@ -25,6 +25,7 @@ async def test_applied_roles_give_all_missing_rights(tmp_path: Path) -> None:
         owner_file = write_kubeconfig([cluster], tmp_path / "owner")
         options = RunOptions(kubeconfig=str(user_file), journal=False)
         (stream,) = (await find_missing_roles(network, options)).values()
+        assert "escalate" not in stream
         objects = list(yaml.safe_load_all(stream))
         kinds = list(dict.fromkeys(obj["kind"] for obj in objects))
         assert kinds == ["Namespace", "Role", "RoleBinding"]
@@ -36,3 +37,14 @@ async def test_applied_roles_give_all_missing_rights(tmp_path: Path) -> None:
                 await owner.apply(obj, manager="kubectl")
         assert await find_missing_roles(network, options) == {}
         assert await find_missing_roles(network, RunOptions(kubeconfig=str(owner_file), journal=False)) == {}
+
+
+@pytest.mark.sandbox
+async def test_roles_say_that_a_gateway_needs_more(tmp_path: Path) -> None:
+    network = load("fabric-one-cluster")
+    async with SimulatedCluster(network.clusters[0].context) as cluster:
+        user_file = write_kubeconfig([cluster.entry_for(cluster.add_user("joe"))], tmp_path / "joe")
+        (stream,) = (await find_missing_roles(network, RunOptions(kubeconfig=str(user_file), journal=False))).values()
+    assert "escalate and bind" in stream and "existing_gateway" in stream
+    verbs = {verb for obj in yaml.safe_load_all(stream) for rule in obj.get("rules", ()) for verb in rule["verbs"]}
+    assert "create" in verbs and verbs.isdisjoint({"escalate", "bind", "*"})
