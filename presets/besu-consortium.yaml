@@ -1,7 +1,8 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Besu consortium: three organizations in three Kubernetes clusters, each with two validators. Blocks need four of the
-# six, so the ledger survives the loss of any one cluster. Only the nodes of this preset may connect.
+# A Besu consortium of three organizations in three Kubernetes clusters behind Emissary-ingress; for a new network, we
+# recommend a copy with the gateway haproxy. Each organization has two validators. Blocks need four of the six, so the
+# ledger survives the loss of any one cluster. Only the nodes of this preset may connect.
 # Try it without any cluster:      bevel-tui deploy --preset besu-consortium --sandbox
 # To make it yours, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
@@ -16,7 +17,7 @@ platform:
   node_allowlist: true
 
 gateway:
-  type: ambassador
+  type: ambassador       # Emissary-ingress stays here for the networks that were deployed by this preset's name
   p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
 
 clusters:

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Besu network over two Kubernetes clusters: the founding organization with the validators in one, a second
-# organization in the other. An Ambassador (Emissary-ingress) at the edge of each cluster lets them meet.
+# A Besu network over two Kubernetes clusters behind Emissary-ingress; for a new network, we recommend besu-haproxy.
+# The founding organization with the validators is in one cluster, and a second organization in the other.
 # Try it without any cluster:      bevel-tui deploy --preset besu-two-clusters --sandbox
 # To make it yours, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
@@ -16,7 +16,7 @@ platform:
   empty_block_period: 10 # for new networks: seconds between blocks without transactions
 
 gateway:
-  type: ambassador       # Emissary-ingress, as in Bevel's guides. For your own network, we recommend haproxy
+  type: ambassador       # Emissary-ingress stays here for the networks that were deployed by this preset's name
   p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
 
 clusters:

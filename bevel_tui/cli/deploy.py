@@ -59,8 +59,8 @@ def command(ctx: click.Context, /, preset: str | None, **given: Any) -> None:
       bevel-tui deploy my-network.yaml              show the effects, ask
       bevel-tui deploy my-network.yaml --yes        no prompt
       bevel-tui deploy my-network                   resume a stopped network
-      bevel-tui deploy besu-two-clusters --sandbox  rehearse
-      bevel-tui deploy besu-two-clusters --local    run on this machine, with kind
+      bevel-tui deploy besu-haproxy --sandbox       rehearse
+      bevel-tui deploy besu-haproxy --local         run on this machine, with kind
     """
     ctx.exit(deploy(shared.require_preset(preset), **given))
 

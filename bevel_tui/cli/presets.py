@@ -18,7 +18,7 @@ def command(ctx: click.Context, /) -> None:
 
     \b
     Examples:
-      bevel-tui presets show besu-two-clusters > my-network.yaml
+      bevel-tui presets show besu-haproxy > my-network.yaml
     """
     if ctx.invoked_subcommand is not None:
         return
@@ -44,7 +44,7 @@ def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) ->
 
     \b
     Examples:
-      bevel-tui presets show besu-two-clusters > my-network.yaml
+      bevel-tui presets show besu-haproxy > my-network.yaml
       bevel-tui presets show > deployed.yaml
     """
     from bevel_tui.cli.output.pager import paged

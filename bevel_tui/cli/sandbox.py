@@ -21,7 +21,7 @@ def command() -> None:
 
     \b
     Examples:
-      bevel-tui sandbox up --preset besu-two-clusters
+      bevel-tui sandbox up --preset besu-haproxy
       bevel-tui sandbox up --clusters 3 --speed 20
     """
 

@@ -214,7 +214,7 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
         raise BevelError(
             Code.USAGE,
             "The prompts need a terminal.",
-            remedy="Write a preset instead. To start from an example: bevel-tui presets show besu-two-clusters",
+            remedy="Write a preset instead. To start from an example: bevel-tui presets show besu-haproxy",
         )
     from bevel_tui.ui.wizard.plain_wizard import TerminalPrompts, run
     from bevel_tui.ui.wizard.recent_presets import RecentPresets

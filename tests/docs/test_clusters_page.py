@@ -20,7 +20,7 @@ from tests.docs.pages import ROOT, commands
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
-PRESET = "besu-two-clusters"
+PRESET = "besu-haproxy"
 REFUSED = BevelError(Code.NOT_ADMITTED, "").exit_code
 AUTO, OWN_DOMAIN = (command.text for command in commands(ROOT / "docs" / "clusters.md") if "MY-EAST" in command.text)
 #: a label of the provider's nodes, and what such a node offers to pods

@@ -7,13 +7,21 @@ import pytest
 from bevel_tui.network import shipped
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.load import load, parse
+from bevel_tui.platforms.registry import PLATFORMS
 
 
 def test_preset_description_is_the_first_comment_sentence() -> None:
     assert shipped.about("besu-two-clusters") == (
-        "A Besu network over two Kubernetes clusters: the founding organization with the validators in one, a second "
-        "organization in the other."
+        "A Besu network over two Kubernetes clusters behind Emissary-ingress; for a new network, we recommend "
+        "besu-haproxy."
     )
+
+
+@pytest.mark.parametrize("name", shipped.names())
+def test_preset_with_another_gateway_names_the_recommended_one(name: str) -> None:
+    network = load(name)
+    recommended = PLATFORMS[network.platform.type].list_gateways()[0]
+    assert network.gateway.type in (recommended, "none") or recommended in shipped.about(name)
 
 
 @pytest.mark.parametrize("name", shipped.names())

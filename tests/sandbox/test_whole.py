@@ -27,6 +27,7 @@ PRESETS = sorted(path.stem for path in (Path(__file__).parents[2] / "presets").g
 BUSY, QUIET, AFTER = 0.5, 10.0, 240.0
 #: what `bevel-tui check` says in its line about the whole ledger
 LEDGERS = {
+    "besu-haproxy": ("a transaction sent in east was read in west after ", "all 6 nodes have the same "),
     "besu-two-clusters": ("a transaction sent in east was read in west after ", "all 6 nodes have the same "),
     "quorum-two-clusters": ("a transaction sent in east was read in west after ", "all 6 nodes have the same "),
     "corda-two-clusters": ("the network map lists all ", "no transaction was sent: "),

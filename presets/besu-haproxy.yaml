@@ -1,0 +1,43 @@
+# yaml-language-server: $schema=../docs/preset.schema.json
+#
+# The recommended start for Besu: two Kubernetes clusters behind HAProxy Ingress, with the founding organization and
+# the validators in one, and a second organization in the other.
+# Try it without any cluster:      bevel-tui deploy --preset besu-haproxy --sandbox
+# To make it yours, copy this file and change the contexts and domains.
+apiVersion: bevel-tui/v1
+kind: Network
+name: besu-haproxy
+
+platform:
+  type: besu
+  consensus: qbft
+  chain_id: 1337
+  block_period: 2        # seconds between blocks
+  empty_block_period: 10 # seconds between blocks without transactions
+
+gateway:
+  type: haproxy          # HAProxy Ingress, which bevel-tui installs in each cluster
+  p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
+
+clusters:
+  - name: east
+    context: bevel-east
+    domain: east.example.test # names such as validator-1.east.example.test must lead to this cluster's gateway
+  - name: west
+    context: bevel-west
+    domain: west.example.test # each cluster needs a domain of its own
+
+# Once the gateways have addresses the run shows the records to create and goes on by itself when they answer.
+dns:
+  mode: manual
+
+organizations:
+  - name: supplychain    # founds the network
+    cluster: east
+    besu:
+      validators: 4
+      members: 1
+  - name: carrier        # joins with the genesis and the peers that the founder hands over
+    cluster: west
+    besu:
+      members: 1
