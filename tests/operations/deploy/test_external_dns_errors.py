@@ -66,7 +66,7 @@ async def test_deployment_names_missing_secret_then_the_logged_error(tmp_path: P
         await box.apply(context, NAMESPACE, secret("other-key"))
         (change,) = [change for change in await find_changes(network, plan, options) if change.action == "refuse"]
         assert "create namespace" not in change.cause
-        assert change.cause.endswith("apply --server-side -f -")
+        assert change.cause.endswith("--type merge --patch-file /dev/stdin")
 
         await create_dns_credentials(network.model_copy(update={"clusters": network.clusters[:1]}), str(box.kubeconfig))
         cancel, events = Cancellation(), []
