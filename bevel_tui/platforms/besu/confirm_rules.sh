@@ -19,7 +19,8 @@ until kubectl get secret "$SECRET" >/dev/null 2>&1; do
     echo "Error: the nodes have restarted too late for this change of the rules. Deploy again, which allows twice the time."
     exit 1
   fi
-  kubectl create secret generic "$SECRET" --from-literal=confirmed=yes --request-timeout=20s || sleep 2
+  # With its own option for a timeout, kubectl ignores the pod's service account and calls localhost.
+  timeout 20 kubectl create secret generic "$SECRET" --from-literal=confirmed=yes >/dev/null || sleep 2
 done
 if ((CHANGE_BLOCK > 0)); then point="block $CHANGE_BLOCK"; else point="$(date -u -d "@$CHANGE_TIME" +%H:%M:%S) UTC"; fi
 echo "Waiting for the new rules, which begin at $point."
