@@ -43,9 +43,9 @@ store_nodes() {
     def key: split("@")[0];
     ($nodes | map(select(.enode))) as $listed
     | .data["static-nodes.json"] |= (fromjson | map(select(key | IN($listed[].enode | key) | not))
-      + [$listed[] | select(.isWanted or .isPending).enode] | unique | tojson)' | kubectl replace --validate=false -f - &&
+      + [$listed[] | select(.isWanted or .isPending).enode] | unique | tojson)' | kubectl replace --validate=false -f - >/dev/null &&
     kubectl create configmap "$KNOWN" --from-literal=nodes.json="$(jq -c 'map(select(.isWanted or .isPending) | {name, address, enode})' <<<"$1")" \
-      --dry-run=client -o json | kubectl apply --validate=false -f -
+      --dry-run=client -o json | kubectl apply --validate=false -f - >/dev/null
 }
 
 # A node forgets peers and votes when it restarts, so they are sent in every pass.

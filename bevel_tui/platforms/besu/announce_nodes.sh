@@ -27,4 +27,4 @@ for url in $SYNCED_URLS; do
   until has_ledger "$url"; do sleep 1; done
 done
 kubectl create configmap "$ANNOUNCEMENT" --from-literal=nodes.json="$nodes" --from-literal="$SET_NAME"=yes --dry-run=client -o json |
-  kubectl apply --validate=false -f -
+  kubectl apply --validate=false -f - >/dev/null

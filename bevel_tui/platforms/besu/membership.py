@@ -25,7 +25,7 @@ from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import domain_of, namespace_of
+from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
@@ -40,6 +40,8 @@ _LIST_METHODS = {
     "ibft2": "ibft_getValidatorsByBlockNumber",
     "clique": "clique_getSigners",
 }
+#: the time that a later organization's validators get to download the ledger, in addition to the step's timeout
+_DOWNLOAD_SECONDS = 600
 
 
 def plan_membership(network: Network, most_validators: Mapping[str, int], account: str) -> list[Step]:
@@ -140,7 +142,9 @@ class _Round:
         about = f"publish the addresses of the {self.subject} of {organization.name}"
         step = self._plan_job(organization, "announce", {"environment": environment}, environment["ANNOUNCEMENT"])
         announcement = replace(step.produces[0], awaited=(environment["SET_NAME"],))
-        return finish_job(replace(step, about=about, produces=(announcement,)))
+        has_to_download = bool(environment["SYNCED_URLS"]) and organization.name != founder(self.network).name
+        waits_up_to = _DOWNLOAD_SECONDS if has_to_download else 0
+        return finish_job(replace(step, about=about, produces=(announcement,), waits_up_to=waits_up_to))
 
     def _plan_handoff(self, source: Organization, target: Organization) -> HandoffStep:
         namespace = namespace_of(self.network, source)

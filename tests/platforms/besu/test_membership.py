@@ -50,6 +50,12 @@ def test_organizations_without_validators_only_connect_to_them() -> None:
     assert set(find_jobs(consortium(2, 2, 0))) == announcements | {f"{name}/admit-validators" for name in NAMES}
 
 
+def test_a_run_shows_the_wait_for_a_download() -> None:
+    jobs = find_jobs(consortium(2, 2))
+    assert jobs["buyer/announce-validators"].waits_up_to
+    assert not jobs["mint/announce-validators"].waits_up_to
+
+
 def test_only_config_maps_leave_a_cluster() -> None:
     plan = build(consortium(2, 1, 1, platform={"node_allowlist": True}))
     assert {step.source.kind for step in plan.steps if isinstance(step, HandoffStep)} == {"ConfigMap"}
