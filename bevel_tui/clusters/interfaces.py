@@ -13,24 +13,9 @@ from typing import Any, Literal, Protocol
 
 from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.records.located_chart import Located
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-__all__ = ["ChartProvider", "ClusterClient", "Located", "PlanLike"]
-
-
-class PlanLike(Protocol):
-    """Steps in an order in which needs come first."""
-
-    @property
-    def network_name(self) -> str: ...
-
-    @property
-    def id(self) -> str: ...
-
-    @property
-    def steps(self) -> tuple[Step, ...]: ...
-
-    def critical_path(self) -> tuple[str, ...]: ...
+__all__ = ["ChartProvider", "ClusterClient", "Located"]
 
 
 class ChartProvider(Protocol):

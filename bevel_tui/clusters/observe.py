@@ -22,9 +22,10 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import received_bundles
+from bevel_tui.clusters.survey.permissions import MissingRights, find_missing_rights
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.running import cluster_identities, stored_records
 from bevel_tui.plan.running.questions import BundleReports, ImportedBundles, ReleaseValues
 from bevel_tui.plan.running.running import (
@@ -60,7 +61,13 @@ async def observe(
     running = await _read(
         _list_first_questions(network, clusters, command), begin_observation(network, clusters), clusters, {}
     )
-    return await observe_for(lambda known: decide(network, known, command), running, clusters, readers)
+
+    def decide_with(known: Running) -> Running:
+        with contextlib.suppress(BevelError):  # the caller's `decide` raises it
+            decide(network, known, command)
+        return known
+
+    return await evaluate(decide_with, running, clusters, readers)
 
 
 def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> Running:
@@ -68,23 +75,6 @@ def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]
     listed = {cluster.name for cluster in network.clusters}
     observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
     return Running(network.name, observed, time=time.time())
-
-
-async def observe_for(
-    rule: Callable[[Running], object],
-    running: Running,
-    clusters: Mapping[str, ConnectedCluster],
-    readers: Readers | None = None,
-) -> Running:
-    """Return `running` with every answer that a pure rule needs, until it returns or raises BevelError."""
-    while True:
-        try:
-            with contextlib.suppress(BevelError):
-                rule(running)
-            return running
-        except NotObserved as missing:
-            questions = missing.questions
-        running = await _read(questions, running, clusters, readers or {})
 
 
 async def evaluate(
@@ -100,6 +90,30 @@ async def evaluate(
         except NotObserved as missing:
             questions = missing.questions
         running = await _read(questions, running, clusters, readers or {})
+
+
+async def apply_rule(
+    rule: Callable[[Proposal], T],
+    proposal: Proposal,
+    clusters: Mapping[str, ConnectedCluster],
+    readers: Readers | None = None,
+) -> T:
+    """Like `evaluate`, for a rule about a proposal. The rule gets the proposal with the further answers."""
+    return await evaluate(lambda running: rule(replace(proposal, running=running)), proposal.running, clusters, readers)
+
+
+async def observe_again(running: Running, clusters: Mapping[str, ConnectedCluster]) -> Running:
+    """Return `running` with new answers about Kubernetes objects.
+
+    The network's records stay as they were, because a run compares them under its Leases to notice another run.
+    """
+    questions = [
+        question
+        for question in running.answers
+        if isinstance(question, OneObject | ObjectList | Releases)
+        if (question.ref if isinstance(question, OneObject) else question).namespace != HOME
+    ]
+    return await _read(questions, running, clusters, {})
 
 
 async def evaluate_in(client: ClusterClient, rule: Callable[[Running], T]) -> T:
@@ -176,6 +190,8 @@ async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Connec
             with contextlib.suppress(ValueError):
                 return dict(unpacked(record or {}).get("config") or {})
             return {}
+        case MissingRights(cluster, needs):
+            return await find_missing_rights(clusters[cluster].client, needs)
         case ImportedBundles(network):
             received = await received_bundles.read((access.client for access in clusters.values()), network)
             return BundleReports(frozenset(received.done), received.memory[1])

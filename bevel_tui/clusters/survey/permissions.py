@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Protocol
 
+from bevel_tui.plan.running.running import Question
 from bevel_tui.records.objects import Object, get_status
 
 #: number of parallel reviews per cluster
@@ -31,6 +32,14 @@ class Need:
     group: str
     resource: str
     verb: str
+
+
+@dataclass(frozen=True, slots=True)
+class MissingRights(Question[tuple[Need, ...]]):
+    """Those of `needs` that the user lacks."""
+
+    cluster: str
+    needs: frozenset[Need]
 
 
 async def find_missing_rights(client: ReviewClient, needs: Iterable[Need]) -> tuple[Need, ...]:

@@ -22,14 +22,11 @@ from bevel_tui.clusters.nodes.node_control import (
 )
 from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_stops import NodeStops
-from bevel_tui.clusters.observe import Readers
 from bevel_tui.clusters.operation import Operation, StopSignal
-from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.decide.decide_volumes import (
     Method,
-    MissingRights,
     NodeCopy,
     VolumeProposal,
     decide_volumes,
@@ -115,11 +112,8 @@ async def save(
     try:
         if any(result.error is None for result in results.values()):
             rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
-            readers: Readers = {
-                MissingRights: lambda asked: find_missing_rights(clusters[asked.cluster].client, asked.needs)
-            }
             stop_signal = StopSignal()
-            async with Operation(network, clusters).hold(rule, stop_signal, readers) as proposal:
+            async with Operation(network, clusters).hold(rule, stop_signal) as proposal:
                 settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
                 await _save_nodes(settings, proposal, homes, results)
         for name, result in results.items():

@@ -23,7 +23,7 @@ from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.shell import kubectl
 
 
-async def check_body(run: Run) -> bool:
+async def check_network(run: Run) -> bool:
     """Connect to the clusters and run the checks of all clusters in parallel, each once. Raises BevelError."""
     opened = await run.cancel.unless_stopped(_open_clusters(run))
     if opened is None:
@@ -63,7 +63,7 @@ async def check_body(run: Run) -> bool:
             raise cluster_error(asked_access.client, error) from None
 
     tasks = [Task(step.id, budget=run.options.budget("check")) for step in steps]
-    await execute(tasks, perform, cancel=run.cancel, observe=run.observe())
+    await execute(tasks, perform, cancel=run.cancel, observe=run.report_step)
     return True
 
 

@@ -1,279 +1,93 @@
-"""Deployment of a network, in three phases: preparation, changes, checks.
+"""`deploy` and `close`, from the preset to the changed clusters: observe, decide, execute.
 
-The preparation reads the installed objects and checks clusters, permissions, secrets and charts. Nothing is changed
-before it succeeds. If there is nothing to change and the records are current, no Lease is taken and nothing is written.
-
-If host names contain the addresses of gateways that do not exist yet, the gateways are installed first. The network is
-then prepared again with its names (`gateways_first`).
+Nothing is changed before `execute`. The one exception is a network whose host names contain the addresses of gateways that
+do not exist yet: its gateways are installed first, and the network is then observed and decided again with its names.
 """
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import AsyncIterator, Iterable
-from typing import Any
+from functools import partial
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.object_watches import Watcher
-from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.state import interrupted_checks
-from bevel_tui.clusters.state.lease import delete_dead_lease
+from bevel_tui.clusters.observe import apply_rule, observe
 from bevel_tui.operations.deploy import gateways_first
+from bevel_tui.operations.deploy.admission.review import find_obstacles, refuse_obstacles
+from bevel_tui.operations.deploy.announce import announce_decisions, announce_effects, announce_steps
 from bevel_tui.operations.deploy.build_images import build_images
 from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
-from bevel_tui.operations.deploy.confirm import confirm_proposal
-from bevel_tui.operations.deploy.execute_plan import execute_plan
-from bevel_tui.operations.deploy.install import rerun_jobs_after_volume_loss
-from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
-from bevel_tui.operations.deploy.prepare import prepare_run
-from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
-from bevel_tui.operations.deploy.remove.rollback import roll_back
-from bevel_tui.operations.deploy.revoke_users import apply_revocations, begin_revocations
-from bevel_tui.operations.deploy.run.network_leases import hold_leases
-from bevel_tui.operations.deploy.run.network_records import (
-    FoundingRecord,
-    are_facts_outdated,
-    find_outdated_records,
-    write_final_inventory,
-    write_records,
-)
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.dns import external_dns_credentials
+from bevel_tui.operations.deploy.execute import execute
+from bevel_tui.operations.deploy.install.render_check import render_each_chart
+from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
+from bevel_tui.operations.deploy.permission_review import judge_permissions
+from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
+from bevel_tui.operations.deploy.propose import list_readers, list_used_clusters
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.step_tools import resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.operations.deploy.run.workdir import workdir
-from bevel_tui.operations.deploy.running import founding_record, volumes
-from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.plan.decide.auto_domains import find_undecided
-from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
-from bevel_tui.plan.decide.decision import may_change
-from bevel_tui.plan.decide.step_effects import list_changed_releases
-from bevel_tui.plan.removal_order import cluster_of
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import CheckStep, HandoffStep
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.proposal import Proposal
 
 
-async def deploy_body(run: Run) -> bool:
+async def deploy_network(run: Run) -> bool:
     """Run a deployment. Return False if it was stopped before any change. Raises BevelError."""
-    async with _prepare(run) as ctx:
-        if ctx is None:
-            return False
-        await run.cancel.unless_stopped(build_images(run))
-        if run.cancel.stopping.is_set():
-            return False
-        if not find_undecided(run.plan):
-            await _deploy(run, ctx)
-            return True
-        gateways_first.refuse_foreign_gateways(run)
-        if not await gateways_first.install_gateways(run, ctx):
-            return True
-        dns_knowledge, effects = ctx.dns, ctx.effects
-    await close_connections(run.clusters.values())
-    run.preset = run.network
-    async with _prepare(run) as ctx:
-        if ctx is None:
-            gateways_first.skip_rest(run, Result("cancelled", "stopped"))
-        else:
-            ctx.dns, ctx.effects = dns_knowledge, effects
-            await _deploy(run, ctx)
+    proposal = await run.cancel.unless_stopped(_observe_and_decide(run))
+    if proposal is None:
+        return False
+    await run.cancel.unless_stopped(build_images(run))
+    if run.cancel.stopping.is_set():
+        return False
+    if find_undecided(proposal.plan):
+        proposal = await _decide_with_gateways(run, proposal)
+    if proposal is not None:
+        await execute(run, proposal)
     return True
 
 
-@contextlib.asynccontextmanager
-async def _prepare(run: Run) -> AsyncIterator[RunContext | None]:
-    """Yield the prepared deployment; None if the run was stopped meanwhile. Raises BevelError."""
-    watcher = Watcher()
-    with workdir() as work:
-        try:
-            yield await run.cancel.unless_stopped(prepare_run(run, watcher, work))
-        finally:
-            await watcher.close()
+async def _observe_and_decide(run: Run) -> Proposal:
+    """Return a proposal that no rule and no cluster refuses. Raises BevelError."""
+    resolve_secrets(run.plan)  # a missing password is reported before any cluster is asked
+    await run.open(list_used_clusters(run.plan, run.command))
 
-
-async def _deploy(run: Run, ctx: RunContext) -> None:
-    """Change the clusters as decided, or only check the network if there is nothing to change. Raises BevelError."""
-    is_adoption = _is_adoption(run)
-    _report_network_changes(run, ctx, is_adoption=is_adoption)
-    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx)
-    changing_clusters = _find_changing_clusters(ctx, repairs) | set(run.proposal.revoking.values())
-    is_changing = bool(changing_clusters or run.proposal.removals.steps)
-    record = await evaluate(
-        lambda running: founding_record.begin_record(run.proposal, running, is_changing=is_changing),
-        run.proposal.running,
-        run.clusters,
+    # the plan, and what it does to the ledger
+    running = await observe(
+        run.preset, run.clusters, run.command, list_readers(run.clusters, run.options, run.backends)
     )
-    outdated_records = find_outdated_records(run.proposal, record, ctx.checks.pending_mark)
-    if not is_changing and not are_facts_outdated(run.proposal, outdated_records):
-        outdated_records = {}
-    changing_clusters |= outdated_records.keys()
-    if record.state is not None and record.state.stage == "begun":  # its end is recorded everywhere
-        changing_clusters |= ctx.clusters.keys()
-    unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
-    await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
-    if changing_clusters:
-        await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
-    else:
-        if ctx.checks.pending_clusters:
-            ctx.emit(Notice(text=interrupted_checks.AGAIN))
-        await execute_plan(run, ctx)
-        await _clear_marks(run, ctx, ctx.checks.pending_clusters)
-    if _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set():
-        await update_expiry_alerts(run.network, run.clusters)
+    proposal = decide(run.preset, running, run.command)
+    run.adopt(proposal)
+    proposal.enforce()
+
+    # what each step does, which depends on charts and passwords
+    await run.open_tools()
+    announce_steps(run, proposal)
+    proposal = await wait_for_namespaces(run, proposal)
+    proposal = await compare_steps(proposal, run.tools)
+    announce_decisions(run, proposal)
+    proposal.enforce()
+
+    await _review_in_clusters(run, proposal)
+    announce_effects(run, proposal)
+    return proposal
 
 
-async def _change_clusters(
-    run: Run,
-    ctx: RunContext,
-    names: set[str],
-    record: FoundingRecord,
-    outdated_records: dict[str, list[dict[str, Any]]],
-) -> None:
-    """Hold the Leases of these clusters, record the network, carry out the plan, and check the result.
-
-    The checks from inside count as pending until they have ended. Raises BevelError.
-    """
-    network = run.plan.network_name
-    former_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
-    async with hold_leases(run, ctx.clusters, names) as taken_over:
-        await confirm_proposal(run, names)
-        if taken_over:
-            ctx.decisions = await compare_steps(ctx)
-        await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
-        await volumes.mark_before_changes(
-            run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
-        )
-        marked_clusters = await _mark_pending(run, ctx, names)
-        changing_steps = [
-            step for step in run.plan.steps if step.id in ctx.decisions and may_change(ctx.decisions[step.id])
-        ]
-        is_complete = False
-        try:
-            await begin_revocations(run)
-            await _apply_changes(run, ctx)
-            if _has_succeeded(run, checks=False):
-                await _finish_revocations(run)
-            is_complete = _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
-        finally:
-            with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
-                await volumes.mark_after_changes(run, changing_steps)
-            await founding_record.write_after_changes(run, record, is_complete=is_complete)
-        await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
-        if run.control is not None and run.control.rollback:
-            await roll_back(run, ctx, former_inventories)
-            newly_marked = marked_clusters - ctx.checks.pending_clusters
-            await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
+async def _review_in_clusters(run: Run, proposal: Proposal) -> None:
+    """Raise BevelError if the clusters would refuse the changes, by permissions, policies or quotas."""
+    final_checks = final_check_steps(run.select_steps(proposal.plan.steps))
+    probed = [step.cluster for step in final_checks if run.options.vantage != "here"]
+    for notice in await apply_rule(partial(judge_permissions, probed_clusters=probed), proposal, run.clusters):
+        run.emit(notice)
+    await apply_rule(external_dns_credentials.refuse, proposal, run.clusters)
+    rendered = await render_each_chart(proposal, run.tools)
+    refuse_obstacles(await find_obstacles(proposal, run.tools, rendered), run.emit)
 
 
-async def _finish_revocations(run: Run) -> None:
-    """Raises BevelError also after a stop, because the run has no failed step and would count as a success."""
-    if not run.cancel.stopping.is_set():
-        await run.cancel.unless_stopped(apply_revocations(run))
-    if run.cancel.stopping.is_set() and run.proposal.revoking and not (run.control and run.control.rollback):
-        code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
-        raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
-
-
-def _is_adoption(run: Run) -> bool:
-    """Whether another program deployed the network, and no inventory shows yet that bevel-tui manages it."""
-    if all(organization.state == "new" for organization in run.network.organizations):
-        return False
-    return not all(stored.inventory for stored in run.proposal.running.records.values())
-
-
-def _report_network_changes(run: Run, ctx: RunContext, *, is_adoption: bool) -> None:
-    """Notify the user of clusters that are given up, and of a network that another program deployed."""
-    for name, organizations in list_forgotten_clusters(run.proposal).items():
-        text = (
-            f"The network continues without cluster {name} and {', '.join(organizations)}. Everything that is running "
-            f"there is left in place."
-        )
-        ctx.emit(Notice(text=text))
-    if is_adoption:
-        ctx.emit(Notice(text=f"bevel-tui now manages network {run.plan.network_name}."))
-
-
-def _find_changing_clusters(ctx: RunContext, repairs: Iterable[str]) -> set[str]:
-    """Return the clusters in which steps will change, remove or repair something. `repairs` are ids of steps."""
-    changing_clusters = {cluster_of(step) for step in ctx.schedule.removals}
-    changing_clusters |= {ctx.progress.steps[name].cluster for name in repairs}
-    for name, decision in ctx.decisions.items():
-        if may_change(decision):
-            step = ctx.progress.steps[name]
-            changing_clusters.add(step.target_cluster if isinstance(step, HandoffStep) else step.cluster)
-    return changing_clusters
-
-
-async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
-    """Delete the Lease of an interrupted run that had completed its changes. No later run would delete it."""
-    with contextlib.suppress(ApiError):
-        await delete_dead_lease(access.client, network)
-
-
-async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset[str]:
-    """Mark the checks from inside as pending in the clusters that will change.
-
-    Return these clusters. Raises BevelError.
-    """
-    mark = ctx.checks.pending_mark
-    if mark is None:
-        return frozenset()
-    for name in sorted(names):
-        try:
-            await interrupted_checks.add_marks([ctx.clusters[name]], run.plan.network_name, mark)
-        except ApiError as error:
-            raise cluster_error(ctx.clusters[name].client, error) from None
-    return frozenset(names)
-
-
-async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> None:
-    """Remove the marks for pending checks if the final check of every cluster has ended, with any result."""
-    final_results = [run.progress.results.get(step.id) for step in ctx.checks.final_steps]
-    if (
-        marked
-        and final_results
-        and all(end is not None and end.outcome in {"ok", "unchanged", "failed"} for end in final_results)
-    ):
-        await interrupted_checks.remove_marks((ctx.clusters[name] for name in sorted(marked)), run.plan.network_name)
-
-
-async def _apply_changes(run: Run, ctx: RunContext) -> None:
-    """Remove the objects that must make room, carry out the plan, then remove the others. Stop at the first failure."""
-    removal_ids = {step.id for step in ctx.schedule.removals}
-    if not removal_ids:
-        await gateways_first.execute_rest(run, ctx)
-        return
-    installed_releases = await found_releases(run, run.proposal.removals.steps)
-    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, kept=run.proposal.removals.kept)
-    needs = {step.id: tuple(need for need in step.needs if need in removal_ids) for step in run.proposal.removals.steps}
-    early_steps = tuple(step for step in run.proposal.removals.early if step.id in removal_ids)
-    if early_steps:
-        await removal.carry_out(early_steps, needs)
-        if not _has_succeeded(run):
-            return
-        ctx.decisions = await compare_steps(ctx)
-    await execute_plan(run, ctx)
-    late_steps = tuple(step for step in run.proposal.removals.late if step.id in removal_ids)
-    if not _has_succeeded(run, checks=False):
-        return
-    await wait_for_removals(run, ctx)
-    removed_ids = {step.id for step in early_steps}
-    await removal.carry_out(
-        late_steps, {name: tuple(n for n in needed_ids if n not in removed_ids) for name, needed_ids in needs.items()}
-    )
-    if _has_succeeded(run, checks=False):
-        await gather_all(write_final_inventory(run, access) for access in run.clusters.values())
-
-
-def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
-    """Whether all steps so far succeeded.
-
-    With `checks=False`, failed checks are ignored: they do not prevent a removal.
-    """
-    return all(
-        result.outcome in {"ok", "unchanged", "skipped"}
-        or (not checks and isinstance(run.progress.steps[name], CheckStep))
-        for name, result in run.progress.results.items()
-    )
+async def _decide_with_gateways(run: Run, proposal: Proposal) -> Proposal | None:
+    """Install the gateways, and return the proposal with their addresses. None if the run ends here. Raises BevelError."""
+    if not await gateways_first.install_gateways(run, proposal):
+        return None
+    await run.close()
+    run.preset = proposal.network
+    with_addresses = await run.cancel.unless_stopped(_observe_and_decide(run))
+    if with_addresses is None:
+        gateways_first.skip_rest(run, Result("cancelled", "stopped"))
+    return with_addresses

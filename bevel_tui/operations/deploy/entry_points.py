@@ -7,27 +7,26 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
-from typing import Any, cast
 
-from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
-from bevel_tui.operations.deploy.check import check_body
-from bevel_tui.operations.deploy.deploy_network import deploy_body
+from bevel_tui.operations.deploy.check import check_network
+from bevel_tui.operations.deploy.deploy_network import deploy_network
+from bevel_tui.operations.deploy.destroy_network import destroy_network
 from bevel_tui.operations.deploy.propose import make_command
-from bevel_tui.operations.deploy.remove.destroy import destroy_body
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.proposal import CommandName
+from bevel_tui.plan.graph import Plan
 from bevel_tui.records.events import AnyEvent
 
 
 def run_of(
     name: CommandName,
     network: Network,
-    plan: PlanLike | None,
+    plan: Plan | None,
     options: RunOptions | None,
     cancel: Cancellation | None = None,
     parts: Backends | None = None,
@@ -38,12 +37,12 @@ def run_of(
     if plan is None and name == "deploy":
         network = read_versions(network)
     stop = control.cancel if control is not None else cancel or Cancellation()
-    return Run(make_command(name, options, cast("Any", plan)), network, options, stop, parts or Backends(), control)
+    return Run(make_command(name, options, plan), network, options, stop, parts or Backends(), control)
 
 
 async def deploy(
     network: Network,
-    plan: PlanLike | None = None,
+    plan: Plan | None = None,
     options: RunOptions | None = None,
     *,
     cancel: Cancellation | None = None,
@@ -52,14 +51,14 @@ async def deploy(
 ) -> AsyncGenerator[AnyEvent, None]:
     """Carry out `plan`: install missing releases, repair incomplete ones, and keep those that match the plan."""
     run = run_of("deploy", network, plan, options, cancel, parts, control)
-    async with aclosing(run.events(deploy_body)) as events:
+    async with aclosing(run.events(deploy_network)) as events:
         async for event in events:
             yield event
 
 
 async def destroy(
     network: Network,
-    plan: PlanLike | None = None,
+    plan: Plan | None = None,
     options: RunOptions | None = None,
     *,
     cancel: Cancellation | None = None,
@@ -68,14 +67,14 @@ async def destroy(
 ) -> AsyncGenerator[AnyEvent, None]:
     """Remove the objects that `plan` installed, in a safe order. Ledger data stays unless `options.purge_data` is set."""
     run = run_of("destroy", network, plan, options, cancel, parts, control)
-    async with aclosing(run.events(destroy_body)) as events:
+    async with aclosing(run.events(destroy_network)) as events:
         async for event in events:
             yield event
 
 
 async def check(
     network: Network,
-    plan: PlanLike | None = None,
+    plan: Plan | None = None,
     options: RunOptions | None = None,
     *,
     cancel: Cancellation | None = None,
@@ -83,6 +82,6 @@ async def check(
 ) -> AsyncGenerator[AnyEvent, None]:
     """Run only the plan's reachability checks, each once. Nothing is changed."""
     run = run_of("check", network, plan, options, cancel, parts)
-    async with aclosing(run.events(check_body)) as events:
+    async with aclosing(run.events(check_network)) as events:
         async for event in events:
             yield event

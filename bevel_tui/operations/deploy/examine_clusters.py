@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.admission.review import find_obstacles
-from bevel_tui.operations.deploy.permission_review import review_permissions
-from bevel_tui.operations.deploy.prepare import compare_deployment
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.permission_review import judge_permissions
+from bevel_tui.operations.deploy.plan_diff import compare_deployment
+from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import Answer
 
@@ -20,8 +22,8 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
     A cluster that cannot be asked is a warning, because the machine may be prepared before the clusters exist.
     """
     try:
-        async with compare_deployment(network, options) as ctx:
-            return await _examine_run(ctx)
+        async with compare_deployment(network, options) as (proposal, tools):
+            return await _examine_proposal(proposal, tools)
     except BevelError as error:
         summary = " ".join((error.message, *error.details))
         if error.code is Code.ACCESS_DENIED:
@@ -37,16 +39,16 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
         ]
 
 
-async def _examine_run(ctx: RunContext) -> list[Answer]:
+async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:
     answers = []
     try:
-        await review_permissions(ctx, ctx.decisions)
+        await apply_rule(judge_permissions, proposal, tools.clusters)
     except BevelError as error:
         summary = "; ".join(error.details) or error.message
         answers.append(
             Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)
         )
-    obstacles = await find_obstacles(ctx)
+    obstacles = await find_obstacles(proposal, tools)
     for obstacle in obstacles:
         answers.append(
             Answer(
@@ -57,7 +59,7 @@ async def _examine_run(ctx: RunContext) -> list[Answer]:
                 remedy=obstacle.problem.remedy,
             )
         )
-    clear = [name for name in ctx.clusters if all(obstacle.cluster != name for obstacle in obstacles)]
+    clear = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in obstacles)]
     return answers + [
         Answer(topic=_TOPIC, subject=name, status="ok", summary="refuses nothing that was tried") for name in clear
     ]

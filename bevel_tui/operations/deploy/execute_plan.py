@@ -6,12 +6,13 @@ import contextlib
 from collections.abc import Hashable, Mapping
 
 from bevel_tui.operations.deploy.install.node_turns import order_node_changes
-from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
+from bevel_tui.operations.deploy.run.run_context import Handoffs, RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
 from bevel_tui.operations.deploy.run_step import carry_out
 from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.early_start_conditions import collect_waits
 from bevel_tui.plan.ownership import acting_in, run_needs
 from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
@@ -20,13 +21,32 @@ from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, S
 BEGUN = "begun"
 
 
-async def execute_plan(run: Run, ctx: RunContext) -> None:
-    """Carry out all steps of the plan, then the final checks."""
-    await _order_steps(run, ctx)
+def begin_execution(run: Run, proposal: Proposal) -> RunContext:
+    """Return the state that the steps of a proposal share."""
+    return RunContext(
+        proposal=proposal,
+        network=proposal.network,
+        plan=proposal.plan,
+        decisions=dict(proposal.decisions),
+        options=run.options,
+        clusters=run.clusters,
+        emit=run.emit,
+        cancel=run.cancel,
+        control=run.control,
+        progress=run.progress,
+        tools=run.tools,
+        checks=plan_final_checks(proposal, run.select_steps(proposal.plan.steps)),
+        handoffs=Handoffs.of(proposal.network, proposal.plan),
+    )
+
+
+async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> None:
+    """Carry out these steps of the plan, then the final checks."""
+    await _order_steps(ctx, steps)
     progress, options = run.progress, run.options
     tasks = []
     positions = {name: position for position, name in enumerate(progress.needs)}
-    for step in sorted(run.chosen(), key=lambda step: positions[step.id]):
+    for step in sorted(run.select_steps(steps), key=lambda step: positions[step.id]):
         tasks.append(_make_task(ctx, step, progress.needs[step.id], progress.partial_needs.get(step.id, {})))
     for step in ctx.checks.final_steps:
         # they compare their results with those of failed checks, so they run after failures too
@@ -49,7 +69,7 @@ async def execute_plan(run: Run, ctx: RunContext) -> None:
             perform,
             capacity=capacity,
             cancel=run.cancel,
-            observe=run.observe(),
+            observe=run.report_step,
             control=run.control,
             attend=run.attended,
         )
@@ -57,28 +77,27 @@ async def execute_plan(run: Run, ctx: RunContext) -> None:
         await cancel_early_checks(ctx)
 
 
-async def _order_steps(run: Run, ctx: RunContext) -> None:
+async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:
     """Set the needs of every step in this run, and the parts of releases that other steps wait for. Raises ApiError."""
-    needs, partial_needs = needs_and_parts(run.plan.steps)
-    if ctx.schedule.returning is not None:
-        for name, earlier_steps in ctx.schedule.returning.after.items():
-            # these validators may not start together, so each waits for the end of the earlier ones
-            earlier_ids = [step.id for step in earlier_steps if may_change(ctx.decisions[step.id])]
-            needs[name] = tuple(dict.fromkeys((*needs[name], *earlier_ids)))
-            partial_needs[name] = {
-                need: part for need, part in partial_needs.get(name, {}).items() if need not in earlier_ids
-            }
+    needs, partial_needs = needs_and_parts(steps)
+    for name, earlier_steps in ctx.proposal.returning.after.items():
+        # these validators may not start together, so each waits for the end of the earlier ones
+        earlier_ids = [step.id for step in earlier_steps if may_change(ctx.decisions[step.id])]
+        needs[name] = tuple(dict.fromkeys((*needs[name], *earlier_ids)))
+        partial_needs[name] = {
+            need: part for need, part in partial_needs.get(name, {}).items() if need not in earlier_ids
+        }
     ctx.schedule.parts = {need: set() for parts in partial_needs.values() for need in parts}
     for parts in partial_needs.values():
         for need, part in parts.items():
             if isinstance(part, StepNeed):
                 ctx.schedule.parts[need].add(part)
-    ordered_needs = await order_node_changes(run, ctx, needs)
-    run.progress.partial_needs = {
+    ordered_needs = await order_node_changes(ctx, needs)
+    ctx.progress.partial_needs = {
         name: {need: part for need, part in parts.items() if need in ordered_needs[name]}
         for name, parts in partial_needs.items()
     }
-    run.progress.needs = {**ordered_needs, **{step.id: step.needs for step in ctx.checks.final_steps}}
+    ctx.progress.needs = {**ordered_needs, **{step.id: step.needs for step in ctx.checks.final_steps}}
 
 
 def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:

@@ -1,6 +1,6 @@
 """First phase of a deployment whose host names contain the addresses of the gateways: only the gateways are installed.
 
-The preparation has checked the whole network before. When every gateway has an address, the network is planned again
+The proposal has covered the whole network before. When every gateway has an address, the network is planned again
 with its final names (`decide`).
 """
 
@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any, cast
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -18,19 +17,20 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.survey.providers import describe_missing_balancer
 from bevel_tui.network.save import dump_record
-from bevel_tui.operations.deploy.execute_plan import execute_plan
+from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, skip_for
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import AddressStep, Step
 
 
-def refuse_foreign_gateways(run: Run) -> None:
+def _refuse_foreign_gateways(run: Run) -> None:
     """Check that this operator installs every gateway whose address is missing. Raises BevelError(GATEWAY_ADDRESS)."""
     foreign = [
         step.cluster
@@ -45,22 +45,19 @@ def refuse_foreign_gateways(run: Run) -> None:
         )
 
 
-async def install_gateways(run: Run, ctx: RunContext) -> bool:
+async def install_gateways(run: Run, proposal: Proposal) -> bool:
     """Install the gateways whose addresses are missing. Return False if the run cannot continue. Raises BevelError."""
-    whole_plan = run.plan
-    steps = _select_steps(whole_plan.steps, auto_domains.find_undecided(whole_plan))
+    _refuse_foreign_gateways(run)
+    steps = _select_steps(proposal.plan.steps, auto_domains.find_undecided(proposal.plan))
     step_ids = {step.id for step in steps}
-    ctx.decisions = {name: decision for name, decision in ctx.decisions.items() if name in step_ids}
+    decisions = {name: decision for name, decision in proposal.decisions.items() if name in step_ids}
+    ctx = begin_execution(run, replace(proposal, plan=replace(proposal.plan, steps=steps), decisions=decisions))
     ctx.checks.final_steps = ()
     changing_clusters = {ctx.progress.steps[name].cluster for name, d in ctx.decisions.items() if may_change(d)}
-    async with hold_leases(run, ctx.clusters, changing_clusters):
+    async with hold_leases(run, changing_clusters):
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
         await gather_all(_advise_load_balancer(ctx, ctx.clusters[name]) for name in sorted(changing_clusters))
-        ctx.plan = run.plan = replace(cast("Any", whole_plan), steps=steps)
-        try:
-            await execute_plan(run, ctx)
-        finally:
-            run.plan = whole_plan
+        await execute_plan(run, ctx, steps)
     if run.cancel.stopping.is_set():
         skip_rest(run, Result("cancelled", "stopped"))
         return False
@@ -72,26 +69,19 @@ async def install_gateways(run: Run, ctx: RunContext) -> bool:
 
 def skip_rest(run: Run, result: Result) -> None:
     """Give all steps that have not run the same result."""
-    report = run.observe()
     for name in run.progress.steps:
         if name not in run.progress.results:
-            report(Task(name), result)
+            run.report_step(Task(name), result)
 
 
-async def execute_rest(run: Run, ctx: RunContext) -> None:
-    """Carry out the plan without the steps of the first phase, unless they have to change once more."""
+def list_remaining_steps(ctx: RunContext) -> tuple[Step, ...]:
+    """Return the plan without the steps of the first phase, unless they have to change once more."""
     finished_ids = {
         name
-        for name, result in run.progress.results.items()
+        for name, result in ctx.progress.results.items()
         if result.outcome in DONE and (name not in ctx.decisions or not may_change(ctx.decisions[name]))
     }
-    whole_plan = run.plan
-    steps = tuple(_without_needs(step, finished_ids) for step in whole_plan.steps if step.id not in finished_ids)
-    run.plan = replace(cast("Any", whole_plan), steps=steps) if finished_ids else whole_plan
-    try:
-        await execute_plan(run, ctx)
-    finally:
-        run.plan = whole_plan
+    return tuple(_without_needs(step, finished_ids) for step in ctx.plan.steps if step.id not in finished_ids)
 
 
 def _without_needs(step: Step, finished_ids: Collection[str]) -> Step:

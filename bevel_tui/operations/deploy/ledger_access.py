@@ -11,7 +11,7 @@ from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
-from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError, KubeClient, ref_of
 from bevel_tui.clusters.kube.port_forward import forward_port
 from bevel_tui.clusters.pod_commands import ClusterPods
@@ -19,6 +19,7 @@ from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.ledger_members import LedgerMembers
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
@@ -38,7 +39,7 @@ class ClusterLedger(ClusterPods):
     """Implements `ContractAccess` for connected clusters. `unwanted` is the reason why the user wants no pods, or empty."""
 
     def __init__(
-        self, network: Network, plan: PlanLike, clusters: Mapping[str, ConnectedCluster], unwanted: str = ""
+        self, network: Network, plan: Plan, clusters: Mapping[str, ConnectedCluster], unwanted: str = ""
     ) -> None:
         super().__init__(network, clusters, unwanted)
         self._plan = plan

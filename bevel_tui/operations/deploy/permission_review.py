@@ -1,4 +1,4 @@
-"""Permissions that a run needs for the writes of bevel-tui and Helm, and for watches."""
+"""Permissions that a run needs for the writes of bevel-tui and Helm, and for watches. Pure: `MissingRights` is an observation."""
 
 from __future__ import annotations
 
@@ -6,14 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 
 from bevel_tui.clusters import jobs
-from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.probe_pod import place_in
-from bevel_tui.clusters.survey.permissions import Need, describe_needs, find_missing_rights
+from bevel_tui.clusters.survey.permissions import MissingRights, Need, describe_needs
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.kinds import known_resource
@@ -106,25 +105,20 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Need]:
     yield from (Need(namespace, group, plural, verb) for verb in verbs)
 
 
-async def review_permissions(ctx: RunContext, decisions: Mapping[str, Decision]) -> None:
-    """Check the permissions in every cluster. Raises BevelError(ACCESS_DENIED) that lists all missing ones.
+def judge_permissions(proposal: Proposal, probed_clusters: Iterable[str] = ()) -> list[Notice]:
+    """Raise BevelError(ACCESS_DENIED) with all permissions that the user lacks for the changes.
 
-    Missing permissions for the final checks only cause a notice, because the network does not need them.
+    Return a notice for each of `probed_clusters` in which the final checks cannot start a pod. The network works without them.
     """
     missing_rights: list[str] = []
     commands: list[str] = []
     alternatives: dict[str, None] = {}
-    changing = needed_permissions(ctx.plan.steps, decisions)
-    for cluster, permissions in changing.items():
-        client = ctx.clusters[cluster].client
-        try:
-            denied = await find_missing_rights(client, permissions)
-        except ApiError as error:
-            raise cluster_error(client, error) from None
+    changing = needed_permissions(proposal.plan.steps, proposal.decisions)
+    for cluster, denied in _find_denied(proposal.running, changing).items():
         if denied:
             missing_rights += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
             commands.append(f"bevel-tui doctor --preset FILE --roles {cluster} > {cluster}-roles.yaml")
-            alternatives |= dict.fromkeys(_list_alternatives(ctx.network, cluster, denied))
+            alternatives |= dict.fromkeys(_list_alternatives(proposal.network, cluster, denied))
     if missing_rights:
         remedy = f"Save the roles, and ask the cluster administrator to apply the file: {' && '.join(commands)}"
         raise BevelError(
@@ -133,8 +127,12 @@ async def review_permissions(ctx: RunContext, decisions: Mapping[str, Decision])
             details=tuple(missing_rights),
             remedy=" ".join((*alternatives, remedy)),
         )
-    if changing:
-        await _report_skipped_checks(ctx)
+    return _describe_skipped_checks(proposal, probed_clusters) if changing else []
+
+
+def _find_denied(running: Running, needs: Mapping[str, Iterable[Need]]) -> dict[str, tuple[Need, ...]]:
+    questions = [MissingRights(cluster, frozenset(own_needs)) for cluster, own_needs in needs.items()]
+    return dict(zip(needs, apply_to_each(running.answer, questions), strict=True))
 
 
 def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> Iterator[str]:
@@ -154,21 +152,15 @@ def _list_alternatives(network: Network, name: str, denied: Iterable[Need]) -> I
         yield "With clusters[].existing_gateway.address, the gateway's Service is not read."
 
 
-async def _report_skipped_checks(ctx: RunContext) -> None:
-    """Notify the user of clusters in which the final checks cannot start a pod."""
-    if not ctx.network.probe.pods or ctx.options.vantage == "here":
-        return
-    for step in ctx.checks.final_steps:
-        place, client = place_in(ctx.network, step.cluster), ctx.access(step).client
-        if place is None:
-            continue
-        try:
-            denied = await find_missing_rights(client, jobs.needed_rights(place.namespace))
-        except ApiError as error:
-            raise cluster_error(client, error) from None
-        if denied:
-            text = (
-                f"bevel-tui will not test connections from inside cluster {step.cluster}, because you do not have "
-                f"permission to start a pod there ({'; '.join(describe_needs(denied))})."
-            )
-            ctx.emit(Notice(cluster=step.cluster, text=text))
+def _describe_skipped_checks(proposal: Proposal, clusters: Iterable[str]) -> list[Notice]:
+    places = {name: place_in(proposal.network, name) for name in clusters if proposal.network.probe.pods}
+    needs = {name: jobs.needed_rights(place.namespace) for name, place in places.items() if place is not None}
+    return [
+        Notice(
+            cluster=cluster,
+            text=f"bevel-tui will not test connections from inside cluster {cluster}, because you do not have "
+            f"permission to start a pod there ({'; '.join(describe_needs(denied))}).",
+        )
+        for cluster, denied in _find_denied(proposal.running, needs).items()
+        if denied
+    ]

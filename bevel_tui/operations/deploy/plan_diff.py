@@ -6,23 +6,27 @@ is therefore masked if its key looks secret or if the plan has a secret referenc
 
 from __future__ import annotations
 
+import contextlib
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Literal, cast
+from typing import Any, Literal
 
 from bevel_tui.clusters.helm.release_records import unpacked
-from bevel_tui.clusters.interfaces import PlanLike
+from bevel_tui.clusters.observe import apply_rule, evaluate
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.admission.obstacle import Obstacle
 from bevel_tui.operations.deploy.admission.review import find_obstacles
 from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.build_images import read_versions
+from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
+from bevel_tui.operations.deploy.decide.lost_objects import list_repairs
 from bevel_tui.operations.deploy.decide.secret_variables import STAMP_VARIABLE
 from bevel_tui.operations.deploy.dns import external_dns_credentials
-from bevel_tui.operations.deploy.install import rerun_jobs_after_volume_loss
-from bevel_tui.operations.deploy.prepare import compare_deployment
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.propose import propose
+from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
@@ -30,6 +34,7 @@ from bevel_tui.plan.decide.decision import Action, Decision, list_available_corr
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
@@ -60,20 +65,21 @@ def _format_value(value: str | None) -> str:
     return "(absent)" if value is None else value
 
 
-async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Decision) -> tuple[Difference, ...]:
+async def release_differences(
+    proposal: Proposal, tools: StepTools, step: ReleaseStep, decision: Decision
+) -> tuple[Difference, ...]:
     """Return the values of an installed release that differ from the plan. Empty if they cannot be read."""
     if not decision.records:
         return ()
     ref = ObjectRef("v1", "Secret", decision.records[-1].secret, step.namespace)
     try:
-        record = await ctx.evaluate(lambda now: now.running.get(step.cluster, ref))
+        record = await evaluate(lambda running: running.get(step.cluster, ref), proposal.running, tools.clusters)
         release_data = unpacked(record or {})
     except (BevelError, ValueError):
         return ()
-    differing_values = list(
-        value_differences(release_data.get("config") or {}, (decision.form or decision.uncorrected or step).values, ctx)
-    )
-    differing_values = [value for value in differing_values if STAMP_VARIABLE not in value.path]
+    wanted_values = (decision.form or decision.uncorrected or step).values
+    differences = value_differences(release_data.get("config") or {}, wanted_values, tools.secrets)
+    differing_values = [value for value in differences if STAMP_VARIABLE not in value.path]
     chart = get_metadata(release_data.get("chart") or {}).get("version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
     if chart is not None and str(chart) != wanted_version:
@@ -82,14 +88,14 @@ async def release_differences(ctx: RunContext, step: ReleaseStep, decision: Deci
 
 
 def value_differences(
-    observed: Any, wanted: Any, ctx: RunContext | None = None, path: str = ""
+    observed: Any, wanted: Any, secrets: Secrets | None = None, path: str = ""
 ) -> Iterator[Difference]:
     """Yield the differences between two trees of values. Values that only the cluster knows count as equal."""
     if isinstance(wanted, ClusterFact | ObjectValue):
         return
     key = path.rpartition(".")[2]
     if isinstance(wanted, SecretValue):
-        value = None if ctx is None else ctx.tools.secrets.fill(wanted)
+        value = None if secrets is None else secrets.fill(wanted)
         if observed is not None and (value is None or observed == value):
             return
         yield Difference(path, None if observed is None else MASK, masked(wanted))
@@ -97,18 +103,20 @@ def value_differences(
     if isinstance(wanted, Mapping) and isinstance(observed, Mapping):
         for name in dict.fromkeys((*wanted, *observed)):
             child_path = f"{path}.{name}" if path else str(name)
-            yield from value_differences(observed.get(name), wanted.get(name), ctx, child_path)
+            yield from value_differences(observed.get(name), wanted.get(name), secrets, child_path)
         return
     observed_by_name, wanted_by_name = _by_name(observed), _by_name(wanted)
     if (
         observed_by_name and wanted_by_name and observed_by_name.keys() != wanted_by_name.keys()
     ):  # if an entry was added or removed (port, variable), compare the lists by name
         for name in dict.fromkeys((*wanted_by_name, *observed_by_name)):
-            yield from value_differences(observed_by_name.get(name), wanted_by_name.get(name), ctx, f"{path}[{name}]")
+            yield from value_differences(
+                observed_by_name.get(name), wanted_by_name.get(name), secrets, f"{path}[{name}]"
+            )
         return
     if isinstance(wanted, list | tuple) and isinstance(observed, list | tuple) and len(wanted) == len(observed):
         for index, (observed_item, wanted_item) in enumerate(zip(observed, wanted, strict=True)):
-            yield from value_differences(observed_item, wanted_item, ctx, f"{path}[{index}]")
+            yield from value_differences(observed_item, wanted_item, secrets, f"{path}[{index}]")
         return
     if observed == wanted or (observed in (None, {}, [], ()) and wanted in (None, {}, [], ())):
         return
@@ -173,9 +181,25 @@ class Preview:
     corrections: tuple[AvailableCorrection, ...] = ()
 
 
+@contextlib.asynccontextmanager
+async def compare_deployment(
+    network: Network, options: RunOptions, parts: Backends | None = None, plan: Plan | None = None
+) -> AsyncIterator[tuple[Proposal, StepTools]]:
+    """Observe and decide as a deployment does, without a run and without the rights to deploy. Raises BevelError.
+
+    The gate's refusals are in the proposal. Only a conflict with another network is raised.
+    """
+    network, backends = network if plan else read_versions(network), parts or Backends()
+    async with propose(network, options, "deploy", backends, plan) as (proposal, clusters):
+        if proposal.conflict is not None:
+            raise proposal.conflict
+        async with open_tools(proposal, clusters, options, backends) as tools:
+            yield await compare_steps(proposal, tools), tools
+
+
 async def find_changes(
     network: Network,
-    plan: PlanLike | None = None,
+    plan: Plan | None = None,
     options: RunOptions | None = None,
     *,
     parts: Backends | None = None,
@@ -186,7 +210,7 @@ async def find_changes(
 
 async def preview_deployment(
     network: Network,
-    plan: PlanLike | None = None,
+    plan: Plan | None = None,
     options: RunOptions | None = None,
     *,
     parts: Backends | None = None,
@@ -196,37 +220,40 @@ async def preview_deployment(
     Raises the same BevelErrors as a deployment before its first change, except for destructive changes without
     permission. These are in the result.
     """
-    async with compare_deployment(network, options or RunOptions(), parts, cast("Any", plan)) as ctx:
-        changes, warnings = await _list_changes(ctx)
-    effects = tuple(effect for effect in (*ctx.proposal.effects, *warnings) if changes or effect.code == USER_STAYS)
+    async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
+        changes, warnings = await _list_changes(proposal, tools)
+    effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code == USER_STAYS)
     return Preview(
-        effects, tuple(changes), tuple(describe_maintenance(ctx.network)), list_available_corrections(ctx.decisions)
+        effects,
+        tuple(changes),
+        tuple(describe_maintenance(proposal.network)),
+        list_available_corrections(proposal.decisions),
     )
 
 
-async def _list_changes(ctx: RunContext) -> tuple[list[Change], list[Effect]]:
+async def _list_changes(proposal: Proposal, tools: StepTools) -> tuple[list[Change], list[Effect]]:
     """Return the changes, and the warnings about what the clusters may refuse."""
-    proposal = ctx.proposal
     state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
     loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished"})
     all_changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
     all_changes += [
         Change(missing.step, "refuse", f"{missing.cause}. {external_dns_credentials.advise([missing])}", "refuse")
-        for missing in await external_dns_credentials.find(ctx)
+        for missing in await apply_rule(external_dns_credentials.find, proposal, tools.clusters)
     ]
     refused_names = {refusal.effect.organization for refusal in state_refusals}
     remedies = {
         step: v.remedy for v in proposal.refusals if v.effect.action == "replace-release" for step in v.effect.steps
     }
-    repairs = await rerun_jobs_after_volume_loss.find_repairs(ctx)
+    repairs = await apply_rule(list_repairs, proposal, tools.clusters)
     for step in proposal.plan.steps:
-        decision = ctx.decisions.get(step.id)
+        decision = proposal.decisions.get(step.id)
         if step.organization in refused_names:
             continue
         if step.id in repairs:
             all_changes.append(Change(step.id, "repair", repairs[step.id]))
         if decision is not None and (may_change(decision) or decision.action == "refuse"):
-            all_changes.append(replace(await _describe_change(ctx, step, decision), remedy=remedies.get(step.id, "")))
+            change = await _describe_change(proposal, tools, step, decision)
+            all_changes.append(replace(change, remedy=remedies.get(step.id, "")))
     all_changes += [
         Change(
             name,
@@ -240,7 +267,7 @@ async def _list_changes(ctx: RunContext) -> tuple[list[Change], list[Effect]]:
         Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack")
         for name in proposal.revoking
     ]
-    obstacles = await find_obstacles(ctx)
+    obstacles = await find_obstacles(proposal, tools)
     warnings = [
         make_effect(each.code, each.cluster, str(each).rstrip("."), "warning")
         for each in obstacles
@@ -261,7 +288,7 @@ def _add_obstacles(changes: list[Change], obstacles: list[Obstacle]) -> list[Cha
     return changes
 
 
-async def _describe_change(ctx: RunContext, step: Step, decision: Decision) -> Change:
+async def _describe_change(proposal: Proposal, tools: StepTools, step: Step, decision: Decision) -> Change:
     may_change_later = decision.action == "none"
     cause = "its source will change" if may_change_later else decision.cause
     action = "upgrade" if may_change_later else decision.action
@@ -270,7 +297,7 @@ async def _describe_change(ctx: RunContext, step: Step, decision: Decision) -> C
         cause = f"{cause}; {step.about}"
     differing_values: tuple[Difference, ...] = ()
     if isinstance(step, ReleaseStep) and group == "change" and not may_change_later:
-        differing_values = await release_differences(ctx, step, decision)
+        differing_values = await release_differences(proposal, tools, step, decision)
     if step.id == gateway_ready_id(step.cluster) and any(_POD_PORTS in value.path for value in differing_values):
         cause = (
             f"{cause}; the changed ports replace the gateway's pods, which closes open connections (WebSockets, p2p)"

@@ -17,9 +17,9 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records
 from bevel_tui.operations.deploy.ledger_access import read_ledger_members
-from bevel_tui.operations.deploy.losses.lost_volumes import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
@@ -88,9 +88,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
             raise failures[question.cluster]
 
     async def read_blocks(question: NewestBlocks) -> Mapping[str, int]:
-        asked = [step for step in question.steps if isinstance(step, ReleaseStep) and step.id in question.nodes]
-        reach = backends.reach(question.network, options)
-        return await read_newest_blocks(reach, question.network, question.steps, clusters, asked)
+        return await read_newest_blocks(backends.reach(question.network, options), clusters, question)
 
     async def read_height(question: ChainHeight) -> int | None:
         return await read_chain_height(question.network, question.steps, clusters)

@@ -7,7 +7,7 @@ import errno
 from dataclasses import replace
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.deploy.compare.compare_steps import compare_steps
+from bevel_tui.operations.deploy.compare.compare_steps import compare_again
 from bevel_tui.operations.deploy.dns import dns_step, gateway_step
 from bevel_tui.operations.deploy.install import (
     handoff_step,
@@ -58,9 +58,7 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
         if not step.managed:
             return await wait_for_bundle.perform(ctx, step)
         if again or after_silence:
-            decided = await compare_steps(ctx, step.id)
-            if step.id in decided:
-                ctx.decisions[step.id] = decided[step.id]
+            await compare_again(ctx, step.id)
         remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - began)
         return await _perform_by_kind(ctx, step, hold, remaining_budget)
 
@@ -88,9 +86,9 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
         file_name = f"{error.filename}: " if error.filename else ""
         return Result("failed", f"This machine: {file_name}{error.strerror}", _ROOM)
     if result.outcome == "ok" and isinstance(step, NamespaceStep | SecretStep | KeysStep):
-        ctx.effects.changed.add(step.id)
+        ctx.progress.changed.add(step.id)
         if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
-            ctx.effects.created.add(step.id)
+            ctx.progress.created.add(step.id)
     if result.outcome == "unchanged" and isinstance(step, AddressStep | DnsStep) and _is_gateway_new(ctx, step):
         result = replace(result, outcome="ok")
     if step.managed and result.outcome in DONE:
@@ -101,7 +99,7 @@ async def carry_out(ctx: RunContext, step: Step, hold: Hold, budget: float | Non
 def _is_gateway_new(ctx: RunContext, step: AddressStep | DnsStep) -> bool:
     """Whether this run has installed the gateway, so that its address and names are new although nothing had to wait."""
     address_step = step if isinstance(step, AddressStep) else ctx.progress.steps.get(step.address_step)
-    return address_step is not None and not ctx.effects.created.isdisjoint(address_step.needs)
+    return address_step is not None and not ctx.progress.created.isdisjoint(address_step.needs)
 
 
 def _context_of(ctx: RunContext, step: Step) -> str:
@@ -119,7 +117,7 @@ def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
     A run without changes need not repeat the notice.
     """
     for name in ctx.handoffs.notices.finished(step.id):
-        if ctx.effects.changed:
+        if ctx.progress.changed:
             ctx.emit(Notice(text=f"Ready for {name}: bevel-tui handoff export --for {name}"))
 
 

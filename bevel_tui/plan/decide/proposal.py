@@ -10,8 +10,10 @@ from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.loss_gate import Refusal
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
+from bevel_tui.plan.decide.returning_nodes import ReturningNodes
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace
@@ -95,6 +97,8 @@ class Proposal:
     removals: RemovalSteps = field(default_factory=RemovalSteps)
     #: the steps that the command removes, and whose objects exist
     removed: tuple[Step, ...] = ()
+    #: what `destroy` leaves in place, as sentences
+    staying: tuple[str, ...] = ()
     #: what happens to the ledger, in its words
     effects: tuple[Effect, ...] = ()
     #: keys that the records know and the clusters lack
@@ -108,6 +112,9 @@ class Proposal:
     #: the organizations that revoke certificates or compare their revocation lists, each with its cluster
     revoking: Mapping[str, str] = field(default_factory=dict)
     notices: tuple[Notice, ...] = ()
+    #: what each step does, by its id. Only a deployment has these, after `decide_steps`
+    decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
+    returning: ReturningNodes = field(default_factory=ReturningNodes)
 
     @property
     def own_organizations(self) -> list[Organization]:

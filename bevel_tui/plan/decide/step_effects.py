@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
@@ -17,6 +18,12 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
+
+
+def judge_step_effects(proposal: Proposal) -> Proposal:
+    """Add the effects of the decided steps, and their refusals."""
+    effects = list_step_effects(proposal, proposal.decisions)
+    return replace(proposal, effects=(*proposal.effects, *effects)).judge(effects)
 
 
 def list_step_effects(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:

@@ -13,7 +13,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import ChartSource, Network
 from bevel_tui.operations.deploy import entry_points
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.prepare import compare_deployment
+from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.plan.decide.decision import list_available_corrections
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.patch_catalogue import load_patches
@@ -60,8 +60,8 @@ class Operator:
 
     async def list_offered(self, step):
         plan, options, parts = self.describe_run(step)
-        async with compare_deployment(self.network, options, parts, plan) as ctx:
-            decisions = ctx.decisions
+        async with compare_deployment(self.network, options, parts, plan) as (proposal, _):
+            decisions = proposal.decisions
         assert not decisions[step.id].changes
         return [correction.name for correction in list_available_corrections(decisions)]
 

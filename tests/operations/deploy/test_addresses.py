@@ -9,11 +9,13 @@ from typing import Any, cast
 import pytest
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values
-from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.state.received_bundles import Inbox
 from bevel_tui.operations.deploy.dns import addresses
 from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
-from bevel_tui.operations.deploy.run.run_context import Handoffs, RunContext
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.graph import Plan
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded, ReleaseStep
 
@@ -21,7 +23,7 @@ SERVICE = ObjectRef("v1", "Service", "edge", "gateway")
 GENESIS = ObjectRef("v1", "ConfigMap", "ptg", "university-ns")
 GATEWAY, NODE = ClusterFact("gateway-address"), ClusterFact("node-address")
 PLAN = cast(
-    "PlanLike",
+    "Plan",
     SimpleNamespace(
         steps=(
             AddressStep(id="east/address", cluster="east", service=SERVICE),
@@ -115,7 +117,7 @@ async def test_values_get_the_addresses_of_all_clusters() -> None:
         "east": SimpleNamespace(client=World({"ip": "192.0.2.1"})),
         "west": SimpleNamespace(client=World({"ip": "192.0.2.2"})),
     }
-    ctx = cast("RunContext", SimpleNamespace(clusters=clusters, plan=PLAN, handoffs=Handoffs()))
+    ctx = cast("RunContext", SimpleNamespace(clusters=clusters, plan=PLAN, tools=SimpleNamespace(inbox=Inbox())))
     tree = {"stewards": [{"publicIp": GATEWAY}, {"publicIp": ClusterFact("gateway-address", cluster="west")}]}
     east = client(clusters["east"].client)
     assert await fill_cluster_values(tree, east, addresses.in_plan(ctx, "east")) == {

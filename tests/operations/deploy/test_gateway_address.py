@@ -91,7 +91,7 @@ async def test_load_balancer_that_ends_tls_is_reported(world: Any) -> None:
     events: list[Any] = []
     context = SimpleNamespace(
         access=lambda _: SimpleNamespace(client=SimpleNamespace(get=get)),
-        dns=SimpleNamespace(gateway_addresses={}),
+        progress=Progress(),
         emit=events.append,
     )
     await gateway_step.perform(context, step)

@@ -8,7 +8,8 @@ from typing import Any, cast
 import pytest
 
 from bevel_tui.operations.deploy.install import handoff_step as handoff
-from bevel_tui.operations.deploy.run.run_context import Effects, RunContext
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
@@ -35,7 +36,7 @@ class Context:
         self.east, self.west = MemoryCluster("east"), MemoryCluster("west")
         self.clusters = {"east": SimpleNamespace(client=self.east), "west": SimpleNamespace(client=self.west)}
         self.decisions: dict[str, Any] = {}
-        self.effects = Effects()
+        self.progress = Progress()
         self.plan = SimpleNamespace(network_name="net")
         self.events: list[Any] = []
         self.emit = self.events.append

@@ -40,17 +40,14 @@ async def test_texts_of_objects_are_filled_in_before_helm_renders(
         given.append(json.loads(json.dumps(operation.values)))
 
     decision = SimpleNamespace(changes=True, form=None, located=SimpleNamespace(is_placeholder=False, digest="1"))
-    context = SimpleNamespace(
-        plan=SimpleNamespace(steps=(STEP,)),
-        decisions={STEP.id: decision},
+    proposal = SimpleNamespace(plan=SimpleNamespace(steps=(STEP,)), decisions={STEP.id: decision})
+    tools = SimpleNamespace(
         options=SimpleNamespace(helm_processes=1),
-        access=lambda _: SimpleNamespace(client=SimpleNamespace(get=get), kubeconfig=tmp_path, context="c"),
-        tools=SimpleNamespace(
-            secrets=SimpleNamespace(fill=lambda values: values),
-            folder=tmp_path,
-            charts=SimpleNamespace(prepare=prepare),
-            driver=SimpleNamespace(render=render),
-        ),
+        clusters={STEP.cluster: SimpleNamespace(client=SimpleNamespace(get=get), kubeconfig=tmp_path, context="c")},
+        secrets=SimpleNamespace(fill=lambda values: values),
+        folder=tmp_path,
+        charts=SimpleNamespace(prepare=prepare),
+        driver=SimpleNamespace(render=render),
     )
-    await render_each_chart(cast(Any, context))
+    await render_each_chart(cast(Any, proposal), cast(Any, tools))
     assert given == rendered

@@ -10,6 +10,7 @@ import pytest
 
 from bevel_tui.operations.deploy.decide.lost_objects import find_lost_results, list_repairs
 from bevel_tui.plan.decide.decision import NOTHING
+from bevel_tui.plan.decide.returning_nodes import ReturningNodes
 from bevel_tui.plan.running.running import ObjectList, Running
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 
@@ -50,7 +51,8 @@ def test_job_runs_again_if_its_volume_is_newer(claim: str, claimed: str, jobs: t
     found = find_lost_results(proposal, {JOIN.id: NOTHING})
     assert found.jobs == ({JOIN.id: jobs} if jobs else {})
     assert found.emptied == ({("west", PEER)} if jobs else frozenset())
-    assert list_repairs(proposal, {JOIN.id: NOTHING}, found).keys() == found.jobs.keys()
+    proposal.decisions, proposal.returning = {JOIN.id: NOTHING}, ReturningNodes(lost=found)
+    assert list_repairs(proposal).keys() == found.jobs.keys()
 
 
 def test_hook_of_an_earlier_version_runs_again_too() -> None:

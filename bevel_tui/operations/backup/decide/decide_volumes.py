@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Literal
 
-from bevel_tui.clusters.survey.permissions import Need, describe_needs, render_roles
+from bevel_tui.clusters.survey.permissions import MissingRights, Need, describe_needs, render_roles
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, list_volume_nodes
 from bevel_tui.operations.backup.encrypted_backup_file import SavedVolume
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
-from bevel_tui.plan.running.running import Forbidden, Question, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Object, get_annotations, get_name, get_spec
@@ -34,14 +34,6 @@ _RIGHTS = {
     ("", "persistentvolumeclaims"): ("get",),
     ("apps", "statefulsets"): ("patch", "watch"),
 }
-
-
-@dataclass(frozen=True, slots=True)
-class MissingRights(Question[tuple[Need, ...]]):
-    """Those of `needs` that the user lacks."""
-
-    cluster: str
-    needs: frozenset[Need]
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,8 +12,9 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.helm.release_records import objects
 from bevel_tui.operations.deploy.install.render_check import render_releases
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.chart_manifests import behaviours, manifests
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.volumes import list_claims
 from bevel_tui.records.objects import (
     MutableObject,
@@ -41,35 +42,39 @@ class PlannedRelease:
     objects: tuple[Object, ...]
 
 
-async def list_planned_releases(ctx: RunContext, rendered: Mapping[str, str | None]) -> list[PlannedRelease]:
+async def list_planned_releases(
+    proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]
+) -> list[PlannedRelease]:
     """Return the changing releases with pods. `rendered` has the results of earlier `render_releases`. Raises BevelError."""
     models: dict[str, ReleaseStep] = {}
     by_model: dict[str, tuple[Object, ...]] = {}
     pairs = []
-    for step in _list_changing_steps(ctx):
+    for step in _list_changing_steps(proposal):
         workloads = tuple(obj for obj in manifests(step) if obj["kind"] in _KINDS)
         model = models.setdefault(_describe_shape(step, workloads), step)
         by_model.setdefault(model.id, workloads)
         pairs.append((step, model.id))
-    real = [step for step in models.values() if step.origin != "own" and not _is_placeholder(ctx, step)]
-    texts = {**rendered, **await render_releases(ctx, (step for step in real if step.id not in rendered))}
+    real = [step for step in models.values() if step.origin != "own" and not _is_placeholder(proposal, step)]
+    texts = {**rendered, **await render_releases(tools, (step for step in real if step.id not in rendered))}
     for name in by_model:
         if text := texts.get(name):
             by_model[name] = tuple(obj for obj in objects(text) if obj["kind"] in _KINDS)
-    return [PlannedRelease(step, not ctx.decisions[step.id].records, model, by_model[model]) for step, model in pairs]
+    return [
+        PlannedRelease(step, not proposal.decisions[step.id].records, model, by_model[model]) for step, model in pairs
+    ]
 
 
-def _list_changing_steps(ctx: RunContext) -> Iterator[ReleaseStep]:
-    for step in ctx.plan.steps:
-        decision = ctx.decisions.get(step.id)
+def _list_changing_steps(proposal: Proposal) -> Iterator[ReleaseStep]:
+    for step in proposal.plan.steps:
+        decision = proposal.decisions.get(step.id)
         if not isinstance(step, ReleaseStep) or decision is None or not decision.changes:
             continue
         if step.chart in behaviours() and any(item.ref.kind in _KINDS for item in step.expects):
             yield decision.form or step
 
 
-def _is_placeholder(ctx: RunContext, step: ReleaseStep) -> bool:
-    located = ctx.decisions[step.id].located
+def _is_placeholder(proposal: Proposal, step: ReleaseStep) -> bool:
+    located = proposal.decisions[step.id].located
     return located is None or located.is_placeholder
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -19,7 +19,8 @@ from bevel_tui.operations.deploy.admission.obstacle import Obstacle
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
 from bevel_tui.operations.deploy.admission.quotas import judge_quotas
 from bevel_tui.operations.deploy.admission.volumes import PatchTrial, judge_volumes, try_patch
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
@@ -42,12 +43,11 @@ class Submission:
     unsettled: frozenset[str]
 
 
-async def refuse_obstacles(ctx: RunContext, rendered: Mapping[str, str | None]) -> None:
-    """Raise BevelError(NOT_ADMITTED) with all certain obstacles, and warn of the others. `rendered` as in `find_obstacles`."""
-    obstacles = await find_obstacles(ctx, rendered)
+def refuse_obstacles(obstacles: Sequence[Obstacle], warn: Callable[[Notice], None]) -> None:
+    """Raise BevelError(NOT_ADMITTED) with all certain obstacles, and warn of the others."""
     for obstacle in obstacles:
         if not obstacle.is_certain:
-            ctx.emit(Notice(level="warning", cluster=obstacle.cluster, text=str(obstacle)))
+            warn(Notice(level="warning", cluster=obstacle.cluster, text=str(obstacle)))
     if certain := [obstacle for obstacle in obstacles if obstacle.is_certain]:
         raise BevelError(
             Code.NOT_ADMITTED,
@@ -59,10 +59,14 @@ async def refuse_obstacles(ctx: RunContext, rendered: Mapping[str, str | None]) 
         )
 
 
-async def find_obstacles(ctx: RunContext, rendered: Mapping[str, str | None] | None = None) -> list[Obstacle]:
+async def find_obstacles(
+    proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None] | None = None
+) -> list[Obstacle]:
     """Return what the clusters would refuse. `rendered` are manifests that Helm has rendered already. Raises BevelError."""
-    releases = await list_planned_releases(ctx, rendered or {})
-    unsettled = frozenset(name for name, decision in ctx.decisions.items() if decision.changes or not decision.ready)
+    releases = await list_planned_releases(proposal, tools, rendered or {})
+    unsettled = frozenset(
+        name for name, decision in proposal.decisions.items() if decision.changes or not decision.ready
+    )
     if not unsettled:
         return []
     from bevel_tui.operations.deploy.admission.dry_run import (  # it loads the knowledge of the diagnosis
@@ -71,12 +75,12 @@ async def find_obstacles(ctx: RunContext, rendered: Mapping[str, str | None] | N
     )
 
     readers: Readers = {
-        PatchTrial: lambda trial: try_patch(ctx.clusters[trial.cluster], trial),
-        DryRunsOf: lambda question: try_releases(ctx.clusters[question.cluster], question, releases),
+        PatchTrial: lambda trial: try_patch(tools.clusters[trial.cluster], trial),
+        DryRunsOf: lambda question: try_releases(tools.clusters[question.cluster], question, releases),
     }
-    submission = Submission(ctx.network, ctx.plan.steps, ctx.former_steps, releases, unsettled)
-    obstacles = await evaluate(partial(judge_admission, submission), ctx.proposal.running, ctx.clusters, readers)
-    return [_mask_secrets(obstacle, ctx.tools.secrets.values()) for obstacle in obstacles]
+    submission = Submission(proposal.network, proposal.plan.steps, proposal.former_steps, releases, unsettled)
+    obstacles = await evaluate(partial(judge_admission, submission), proposal.running, tools.clusters, readers)
+    return [_mask_secrets(obstacle, tools.secrets.values()) for obstacle in obstacles]
 
 
 def judge_admission(submission: Submission, running: Running) -> list[Obstacle]:

@@ -139,6 +139,11 @@ def defer_to_gitops(observed: ClusterView, step: ReleaseStep, repair: Repair) ->
     return Repair("refuse", f"{program} applies it: make this change in the Git repository that {program} syncs from")
 
 
+def judge_replacements(proposal: Proposal) -> Proposal:
+    """Add the refusals of the releases of other programs that the steps would replace."""
+    return proposal.judge(list_replacements(proposal, proposal.decisions))
+
+
 def list_replacements(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
     """Return the releases of other programs that the deployment would have to change."""
     changes = []

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Container
 from itertools import compress
-from typing import NamedTuple
 
 from bevel_tui.operations.deploy.decide.questions import ContainerLog
 from bevel_tui.plan.decide import lost_volumes
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.returning_nodes import ForgetfulNodes
 from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.records.effects import Effect
@@ -20,17 +20,9 @@ from bevel_tui.records.steps import (
 )
 
 
-class Forgetful(NamedTuple):
-    """The `returning` nodes have lost blocks, and the `crashed` ones among them have ended for it. The `others` have a leader."""
-
-    returning: tuple[ReleaseStep, ...]
-    others: tuple[ReleaseStep, ...]
-    crashed: tuple[ReleaseStep, ...]
-
-
 def find_forgetful_nodes(
     proposal: Proposal, emptied: Container[tuple[str, ObjectRef]]
-) -> tuple[Forgetful | None, list[Effect]]:
+) -> tuple[ForgetfulNodes | None, list[Effect]]:
     """Return these nodes, or else the effect if they would begin a new ledger while other nodes have the old one.
 
     `emptied` are running StatefulSets with new volumes, each with its cluster.
@@ -51,7 +43,7 @@ def find_forgetful_nodes(
         returning = (*returning, *restored)
     others = tuple(step for step in orderers if step not in returning)
     if returning and len(others) * 2 > len(orderers):
-        return Forgetful(returning, others, crashed), []
+        return ForgetfulNodes(returning, others, crashed), []
     # together with nodes that run without their blocks, the absent ones are the majority
     return None, lost_volumes.list_lost_majority(proposal, absent, len(orderers)) if absent else []
 

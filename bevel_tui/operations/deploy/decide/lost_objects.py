@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.returning_nodes import LostResults
 from bevel_tui.plan.running.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.plan.running.volume_marks import is_claim_of
@@ -22,14 +23,6 @@ from bevel_tui.records.steps import (
     ObjectRef,
     ReleaseStep,
 )
-
-
-@dataclass(frozen=True, slots=True)
-class LostResults:
-    """The Jobs to repeat, by step, and the StatefulSets with new volumes, each with its cluster."""
-
-    jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    emptied: frozenset[tuple[str, ObjectRef]] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,8 +114,9 @@ def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str
     return max((str(claim["metadata"]["creationTimestamp"]) for claim in own_claims), default="")
 
 
-def list_repairs(proposal: Proposal, decisions: Mapping[str, Decision], lost: LostResults) -> dict[str, str]:
+def list_repairs(proposal: Proposal) -> dict[str, str]:
     """Return the reason for each repair of a release that stays as it is, by step."""
+    decisions, lost = proposal.decisions, proposal.returning.lost
     repairs = {
         name: f"Job {', '.join(jobs)} must run again because the volume that stored its result was lost"
         for name, jobs in lost.jobs.items()

@@ -14,9 +14,10 @@ from typing import Any
 
 from bevel_tui.clusters.cluster_values import AddressOf
 from bevel_tui.clusters.gateway_service import read_gateway_service
-from bevel_tui.clusters.interfaces import ClusterClient, PlanLike
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.graph import Plan
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -26,12 +27,12 @@ from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, Endpoint,
 _REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].public_ip."
 
 
-def find_gateway_step(plan: PlanLike, cluster: str) -> AddressStep | None:
+def find_gateway_step(plan: Plan, cluster: str) -> AddressStep | None:
     """Return the step that has the address of a cluster's gateway; None if no gateway is planned."""
     return next((step for step in plan.steps if isinstance(step, AddressStep) and step.cluster == cluster), None)
 
 
-def gateway_of(plan: PlanLike, step: DnsStep) -> AddressStep:
+def gateway_of(plan: Plan, step: DnsStep) -> AddressStep:
     """Return the step with the address to which a domain must resolve."""
     return next(
         other_step
@@ -46,7 +47,7 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
     async def address_of(fact: ClusterFact) -> str:
         name = fact.cluster or here
         access = ctx.clusters.get(name)
-        received = None if access is not None else ctx.handoffs.inbox.received.address(replace(fact, cluster=name))
+        received = None if access is not None else ctx.tools.inbox.received.address(replace(fact, cluster=name))
         if received is not None:
             return received
         if access is None:
@@ -60,7 +61,7 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
     return address_of
 
 
-async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, plan: PlanLike) -> str:
+async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, plan: Plan) -> str:
     """Return the IPv4 address that a fact refers to. Raises BevelError(STEP_FAILED), and ApiError."""
     if fact.what == "node-address":
         node_ips = await node_addresses(client)
@@ -108,9 +109,7 @@ def _is_ipv4(text: str) -> bool:
 # ---------------------------------------------------------------- endpoints
 
 
-async def locate_endpoints(
-    endpoints: Iterable[Endpoint], client: ClusterClient, plan: PlanLike
-) -> tuple[Endpoint, ...]:
+async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient, plan: Plan) -> tuple[Endpoint, ...]:
     """Return the endpoints of one cluster with the address that the ledger has recorded, or else the current one.
 
     An unknown address keeps its description. Raises ApiError.

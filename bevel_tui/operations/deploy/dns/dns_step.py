@@ -38,7 +38,7 @@ _NUMBERED_WORD = re.compile(r"\S*\d\S*")
 
 async def perform(ctx: RunContext, step: DnsStep) -> Result:
     """Wait until the names resolve to the gateway's addresses, or the run stops."""
-    addresses = ctx.dns.gateway_addresses.get(step.address_step, ())
+    addresses = ctx.progress.gateway_addresses.get(step.address_step, ())
     if has_address_names(ctx, step):
         return await _check_address_names(ctx, step, addresses)
     if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
@@ -56,7 +56,7 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     if step.mode == "external-dns":
         written = await _annotate_service(ctx, step)
         if former is not None:
-            ctx.effects.created.discard(step.id)  # a rollback would delete the records
+            ctx.progress.created.discard(step.id)  # a rollback would delete the records
         if former is not None and former.annotated_service != gateway_of(ctx.plan, step).annotated_service:
             await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
     wait = _RecordWait(ctx, step)
@@ -234,7 +234,7 @@ async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, .
     if update is None:
         return None
     secret = ctx.tools.secrets.value(update.key)
-    friends = frozenset(n.network for n in ctx.shared.neighbours.get(step.cluster, ()))
+    friends = frozenset(n.network for n in ctx.proposal.shared.neighbours.get(step.cluster, ()))
     while not ctx.cancel.stopping.is_set():
         try:
             zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, friends)
@@ -246,9 +246,9 @@ async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, .
             continue
         if zone_change.outcome in ("unchanged", "found"):
             return None
-        ctx.effects.changed.add(step.id)
+        ctx.progress.changed.add(step.id)
         if zone_change.outcome == "created":
-            ctx.effects.created.add(step.id)
+            ctx.progress.created.add(step.id)
         ctx.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {zone_change.words}"))
         return Result("ok")
     return Result("cancelled", f"stopped while writing the DNS records for {step.domain}")
@@ -261,16 +261,16 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
     """
     gateway = gateway_of(ctx.plan, step)
     service = gateway.annotated_service
-    targets = choose_addresses(ctx.dns.gateway_addresses.get(gateway.id, ())) if gateway.names_service else ()
+    targets = choose_addresses(ctx.progress.gateway_addresses.get(gateway.id, ())) if gateway.names_service else ()
     is_changed = await external_dns.announce(ctx.access(step), step, service, targets)
     if is_changed:
-        ctx.effects.changed.add(step.id)
+        ctx.progress.changed.add(step.id)
         service_name = f"{service.namespace}/{service.name}"
         text = f"DNS: {service_name} is annotated with {', '.join(external_dns.names_of(step))} for external-dns"
         ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     # `created` makes a rollback remove the names first, while external-dns still runs and can delete the records
-    if is_changed or {gateway_ready_id(step.cluster), external_dns_id(step.cluster)} & ctx.effects.created:
-        ctx.effects.created.add(step.id)
+    if is_changed or {gateway_ready_id(step.cluster), external_dns_id(step.cluster)} & ctx.progress.created:
+        ctx.progress.created.add(step.id)
     return is_changed
 
 

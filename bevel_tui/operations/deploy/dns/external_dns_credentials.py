@@ -8,7 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bevel_tui.gateways import external_dns
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
 from bevel_tui.records.errors import BevelError, Code
@@ -27,32 +28,32 @@ class MissingCredentials:
     command: str
 
 
-async def find(ctx: RunContext) -> list[MissingCredentials]:
-    """Return the missing credentials of each external-dns that has to start. Raises BevelError if a cluster does not respond."""
+def find(proposal: Proposal) -> list[MissingCredentials]:
+    """Return the missing credentials of each external-dns that has to start. Pure."""
     missing = []
-    for step in ctx.plan.steps:
-        decision = ctx.decisions.get(step.id)
+    for step in proposal.plan.steps:
+        decision = proposal.decisions.get(step.id)
         if not isinstance(step, ReleaseStep) or step.id != external_dns_id(step.cluster) or decision is None:
             continue
         if decision.action == "refuse" or (decision.ready and not decision.changes):
             continue
         (controller,) = find_controllers([obj for obj in external_dns.manifests(step) if obj["kind"] == "Deployment"])
         for name in controller.secrets:
-            missing += await _check_secret(ctx, step, name, controller.key_of(name))
+            missing += _check_secret(proposal.running, step, name, controller.key_of(name))
     return missing
 
 
-async def _check_secret(ctx: RunContext, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
-    access, namespace = ctx.access(step), str(step.namespace)
-    secret = await ctx.evaluate(lambda now: now.running.get(step.cluster, ObjectRef("v1", "Secret", name, namespace)))
+def _check_secret(running: Running, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
+    access, namespace = running.clusters[step.cluster], str(step.namespace)
+    secret = running.get(step.cluster, ObjectRef("v1", "Secret", name, namespace))
     if secret is not None and (secret.get("data") or {}).get(key):
         return []
     command = advise_credentials(access.context, namespace, name, key, exists=secret is not None)
-    if await ctx.evaluate(lambda now: now.running.namespace(step.cluster, namespace).manifest) is None:
+    if running.namespace(step.cluster, namespace).manifest is None:
         command = f"{kubectl(access.context)} create namespace {namespace} && {command}"
     problem = "does not exist" if secret is None else f"has no key {key}"
     cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"
-    return [MissingCredentials(step.id, cause, key, use_kubeconfig(command, str(access.kubeconfig or "")))]
+    return [MissingCredentials(step.id, cause, key, use_kubeconfig(command, access.kubeconfig or ""))]
 
 
 def advise(missing: list[MissingCredentials]) -> str:
@@ -61,9 +62,9 @@ def advise(missing: list[MissingCredentials]) -> str:
     return f"Write the credentials to a file named {missing[0].key}. Deploy again after this command: {commands}"
 
 
-async def refuse(ctx: RunContext) -> None:
+def refuse(proposal: Proposal) -> None:
     """Raise BevelError(SECRET_UNSET) if an external-dns could not start."""
-    if missing := await find(ctx):
+    if missing := find(proposal):
         raise BevelError(
             Code.SECRET_UNSET,
             "external-dns has no credentials (dns.external_dns.credentials). Nothing was changed.",

@@ -24,7 +24,7 @@ async def find_former_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | N
     """Return the gateway that served the step's domain before this run, if it is another one and exists. Raises ApiError."""
     if not platform(ctx.network.platform.type).has_own_routes(ctx.network.gateway.type):
         return None
-    former_steps = {each.id: each for each in ctx.former_steps}
+    former_steps = {each.id: each for each in ctx.proposal.former_steps}
     names, former = former_steps.get(step.id), former_steps.get(step.address_step)
     if not isinstance(names, DnsStep) or names.domain != step.domain or not isinstance(former, AddressStep):
         return None
@@ -35,8 +35,8 @@ async def find_former_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | N
 
 async def wait_for_new_gateway(ctx: RunContext, step: DnsStep, former: AddressStep) -> Result | None:
     """Return None when the running nodes answer through the new gateway, or else the result of a stop. Raises ApiError."""
-    access, addresses = ctx.access(step), ctx.dns.gateway_addresses[step.address_step]
-    served = {each for node in ctx.former_steps if isinstance(node, ReleaseStep) for each in node.endpoints}
+    access, addresses = ctx.access(step), ctx.progress.gateway_addresses[step.address_step]
+    served = {each for node in ctx.proposal.former_steps if isinstance(node, ReleaseStep) for each in node.endpoints}
     endpoints = [
         endpoint
         for node in ctx.plan.steps
@@ -66,7 +66,7 @@ async def wait_for_new_gateway(ctx: RunContext, step: DnsStep, former: AddressSt
 def _exempt_from_rollback(ctx: RunContext, step_ids: tuple[str, ...]) -> None:
     """A rollback does not move the names back, so it must leave what they lead to."""
     for step_id in step_ids:
-        ctx.effects.created.discard(step_id)
+        ctx.progress.created.discard(step_id)
         _exempt_from_rollback(ctx, ctx.progress.steps[step_id].needs)
 
 

@@ -117,7 +117,7 @@ def _describe_wait(step: AddressStep, service: Object | None, missing: tuple[int
 
 def _record_addresses(ctx: RunContext, step: AddressStep, service: Object, outcome: str) -> Result:
     gateway_addresses = balancer_addresses(service)
-    ctx.dns.gateway_addresses[step.id] = gateway_addresses
+    ctx.progress.gateway_addresses[step.id] = gateway_addresses
     # the rules of presets do not see the annotations of an existing gateway
     if text := describe_ended_tls(get_annotations(service)):
         name = step.title

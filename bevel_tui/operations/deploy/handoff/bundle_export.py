@@ -13,7 +13,6 @@ from dataclasses import dataclass, field
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
-from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate_in
 from bevel_tui.clusters.options import RunOptions
@@ -28,6 +27,7 @@ from bevel_tui.operations.deploy.decide.step_actions import inspect_objects
 from bevel_tui.operations.deploy.dns.addresses import find_address
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -48,7 +48,7 @@ from bevel_tui.records.steps import (
 
 async def make_bundle(
     network: Network,
-    plan: PlanLike,
+    plan: Plan,
     receivers: Iterable[str],
     options: RunOptions | None = None,
     *,
@@ -110,7 +110,7 @@ class _NeededMaterial:
     clusters: frozenset[str]
 
 
-def _find_needed_material(network: Network, plan: PlanLike, receiver_names: set[str]) -> _NeededMaterial:
+def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]) -> _NeededMaterial:
     """Return the material that the receivers need. Raises BevelError(USAGE) if they need none."""
     by_id = {step.id: step for step in plan.steps}
     exports = tuple(
@@ -190,7 +190,7 @@ def _is_ready(cluster: ClusterView, step: ReleaseStep) -> bool:
 class _ClusterReader:
     """Reads the state of this operator's clusters."""
 
-    def __init__(self, plan: PlanLike, clusters: Mapping[str, ConnectedCluster], reach: Reach) -> None:
+    def __init__(self, plan: Plan, clusters: Mapping[str, ConnectedCluster], reach: Reach) -> None:
         self.plan = plan
         self.clusters = clusters
         self.reach = reach

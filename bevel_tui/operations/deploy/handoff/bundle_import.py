@@ -11,7 +11,6 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
@@ -20,6 +19,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
@@ -46,7 +46,7 @@ class BundleFit:
     notes: tuple[str, ...] = ()
 
 
-def check_against_plan(network: Network, plan: PlanLike, bundle: Bundle, agreed: str | None = None) -> BundleFit:
+def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str | None = None) -> BundleFit:
     """Check a bundle against the plan. `agreed` is the id of the plan that both operators should have.
 
     Raises BevelError(HANDOFF_REFUSED) with all reasons.
@@ -86,7 +86,7 @@ def check_against_plan(network: Network, plan: PlanLike, bundle: Bundle, agreed:
     return BundleFit(tuple(sorted(clusters)), tuple(notes))
 
 
-def _check_content(network: Network, plan: PlanLike, bundle: Bundle, reasons: list[str]) -> set[str]:
+def _check_content(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
     """Return the clusters that need the bundle's content. Adds the reasons for content that is refused to `reasons`."""
     by_id: dict[str, Step] = {step.id: step for step in plan.steps}
     senders = set(bundle.senders)
@@ -149,7 +149,7 @@ def compare_genesis(network: Network, bundle: Bundle, received: received_bundles
 
 async def store_bundle(
     network: Network,
-    plan: PlanLike,
+    plan: Plan,
     bundle: Bundle,
     options: RunOptions | None = None,
     *,

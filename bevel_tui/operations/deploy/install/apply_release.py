@@ -171,11 +171,11 @@ async def _prepare_operation(
 
 async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
     """Return the labels for Helm's record. `destroy` leaves a gateway alone that another program installed."""
-    labels = {DIGEST: digest, NETWORK: ctx.shared.owner(step, ctx.plan.network_name)}
+    labels = {DIGEST: digest, NETWORK: ctx.proposal.shared.owner(step, ctx.plan.network_name)}
     if decision.located is not None:
         labels[CHART] = decision.located.digest.removeprefix("sha256:")[:LENGTH]
     if decision.form is None:
-        labels[PATCHED] = await digest_patched_chart(ctx, step)
+        labels[PATCHED] = await digest_patched_chart(ctx.tools.charts, step)
         labels |= {f"{REVISION_PREFIX}{name}": str(revision) for name, revision in list_revisions(step).items()}
     if decision.repair is TAKE_OVER or any(record.taken_over for record in decision.records):
         labels[TAKEN_OVER] = "true"

@@ -44,9 +44,9 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     if step.target_object is not None:
         written = await _write_target(ctx, step, step.target_object, material)
         if written:
-            ctx.effects.changed.add(step.id)
+            ctx.progress.changed.add(step.id)
             if step.id in ctx.decisions and ctx.decisions[step.id].action == "create":
-                ctx.effects.created.add(step.id)
+                ctx.progress.created.add(step.id)
             target = step.target_object
             _report_handoff(
                 ctx, step, material, f"{step.target_cluster}/{target.namespace}/{target.kind} {target.name}", origin
@@ -65,7 +65,7 @@ def _needs_no_handoff(ctx: RunContext, step: HandoffStep) -> bool:
 
 def _has_source_changed(ctx: RunContext, step: HandoffStep) -> bool:
     source = ctx.producer(step.source, step.cluster)
-    return source is not None and source.id in ctx.effects.changed
+    return source is not None and source.id in ctx.progress.changed
 
 
 async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | Result:
@@ -104,7 +104,7 @@ async def _wait_for_bundle(
         return Result(
             "cancelled", f"stopped while waiting for the bundle from {' or '.join(senders(ctx.network, step))}"
         )
-    received = ctx.handoffs.inbox.received
+    received = ctx.tools.inbox.received
     source = received.source(step) or {}
     return extract(
         step, source, private

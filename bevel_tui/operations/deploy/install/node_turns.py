@@ -15,10 +15,10 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import is_stoppable, join_names
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ReleaseStep
@@ -27,18 +27,18 @@ from bevel_tui.records.steps import ReleaseStep
 Needs = Mapping[str, tuple[str, ...]]
 
 
-async def order_node_changes(run: Run, ctx: RunContext, needs: Needs) -> Needs:
+async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     """Return `needs` with the turns of the running nodes that may change, and write them into `ctx.schedule`."""
     # validators without their ledger have an order of their own
-    returning_ids = ctx.schedule.returning.after.keys() if ctx.schedule.returning is not None else set()
+    returning_ids = ctx.proposal.returning.after.keys()
     nodes = list_ledger_nodes(ctx.network)
     decisions = {node: ctx.decisions[node.id] for node in nodes if node.managed and node.id in ctx.decisions}
     changing = [node for node, one in decisions.items() if one.records and may_change(one) and is_stoppable(node)]
-    leaving = _list_leaving_nodes(run)
+    leaving = _list_leaving_nodes(ctx.proposal)
     if not changing and not leaving:
         return needs
     absent = [node for node, decision in decisions.items() if not decision.records]
-    steps = (*run.proposal.former_steps, *ctx.plan.steps)
+    steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
     services = list_services(ctx.network, [*(node for node in nodes if node not in absent), *leaving])
     own_nodes = [node for node in decisions if is_stoppable(node)]
     lanes, down = await NodeStops(ctx.network, steps, ctx.clusters).plan_lanes(own_nodes)
@@ -62,10 +62,10 @@ async def order_node_changes(run: Run, ctx: RunContext, needs: Needs) -> Needs:
     return needs
 
 
-def _list_leaving_nodes(run: Run) -> list[LedgerNode]:
+def _list_leaving_nodes(proposal: Proposal) -> list[LedgerNode]:
     """The nodes that are removed after all other steps."""
-    late_ids = {step.id.removeprefix(PREFIX) for step in run.proposal.removals.late if step.managed}
-    former_state = run.proposal.former_state
+    late_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.late if step.managed}
+    former_state = proposal.former_state
     if not late_ids or former_state is None:
         return []
     return [node for node in list_ledger_nodes(former_state.applied) if node.id in late_ids and is_stoppable(node)]
@@ -144,12 +144,12 @@ async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
     return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped before its node's turn")
 
 
-async def wait_for_removals(run: Run, ctx: RunContext) -> None:
+async def wait_for_removals(ctx: RunContext) -> None:
     """Wait until the ledger can do without the nodes that leave it. Raises BevelError."""
     stops = ctx.schedule.stops
     if stops is None:
         return
-    for node in _list_leaving_nodes(run):
+    for node in _list_leaving_nodes(ctx.proposal):
         reports = stops.wait_for_removal(node, list_services(ctx.network))
         await ctx.cancel.unless_stopped(_report(ctx, None, node, reports, []))
 

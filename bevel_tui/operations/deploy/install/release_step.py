@@ -80,12 +80,12 @@ async def _install(
     if (unfinished := await wait_for_turn(ctx, step)) is not None:
         return unfinished
     hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
-    ctx.effects.changed.add(step.id)
+    ctx.progress.changed.add(step.id)
     await wait_for_deleted_objects(ctx, step, waiting, repaired=decision.action == "repair")
     if decision.action == "install":
-        ctx.effects.created.add(step.id)
+        ctx.progress.created.add(step.id)
         if await ctx.evaluate(lambda now: now.running.has_data(step)):
-            ctx.effects.inherited.add(step.id)
+            ctx.progress.inherited.add(step.id)
     access, changes = ctx.access(step), []
     if decision.repair is not None and decision.repair.uninstall:
         steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]

@@ -14,20 +14,21 @@ from typing import NoReturn
 from bevel_tui.clusters import cluster_values, object_values
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.driver import Operation
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
 
 
-async def render_each_chart(ctx: RunContext) -> dict[str, str | None]:
+async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, str | None]:
     """Render one release of each chart, and return the result of `render_releases`.
 
     Raises BevelError(CHART_RENDER) with Helm's message, and the errors of `prepare`.
     """
     first: dict[str, ReleaseStep] = {}
-    for step in ctx.plan.steps:
-        decision = ctx.decisions.get(step.id)
+    for step in proposal.plan.steps:
+        decision = proposal.decisions.get(step.id)
         if (
             isinstance(step, ReleaseStep)
             and decision is not None
@@ -36,24 +37,24 @@ async def render_each_chart(ctx: RunContext) -> dict[str, str | None]:
             and may_change(decision)
         ):
             first.setdefault(decision.located.digest, decision.form or step)
-    return await render_releases(ctx, first.values())
+    return await render_releases(tools, first.values())
 
 
-async def render_releases(ctx: RunContext, steps: Iterable[ReleaseStep]) -> dict[str, str | None]:
+async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dict[str, str | None]:
     """Return the manifests of releases by their ids; None if their values are not known yet. Raises BevelError."""
-    bound = asyncio.Semaphore(ctx.options.helm_processes)
+    bound = asyncio.Semaphore(tools.options.helm_processes)
 
     async def render(step: ReleaseStep) -> tuple[str, str | None]:
-        access = ctx.access(step)
+        access = tools.clusters[step.cluster]
         try:
             known_values = await cluster_values.fill_cluster_values(step.values, access.client, _not_yet)
-            values = ctx.tools.secrets.fill(await object_values.fill_object_values(known_values, access.client))
+            values = tools.secrets.fill(await object_values.fill_object_values(known_values, access.client))
         except BevelError as error:
             if error.code is not Code.STEP_FAILED:
                 raise
             return step.id, None
         async with bound:
-            folder = ctx.tools.folder / "rehearsal" / step.id.replace("/", "_")
+            folder = tools.folder / "rehearsal" / step.id.replace("/", "_")
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
             operation = Operation(
                 verb="install",
@@ -61,10 +62,10 @@ async def render_releases(ctx: RunContext, steps: Iterable[ReleaseStep]) -> dict
                 namespace=str(step.namespace),
                 kubeconfig=access.kubeconfig,
                 context=access.context,
-                chart=await ctx.tools.charts.prepare(step, folder, {}),
+                chart=await tools.charts.prepare(step, folder, {}),
                 values=values,
             )
-            return step.id, await ctx.tools.driver.render(operation)
+            return step.id, await tools.driver.render(operation)
 
     return dict(await gather_all(render(step) for step in steps))
 

@@ -7,10 +7,8 @@ a new volume, the Job stays complete, and nothing else would let the node join a
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import replace
 
 from bevel_tui.clusters.jobs import replace_job
-from bevel_tui.operations.deploy.decide.lost_objects import LostResults, find_lost_results, list_repairs
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import Notice
@@ -20,20 +18,6 @@ from bevel_tui.records.text.shell import kubectl
 
 #: seconds between two looks at a repeated Job
 _AGAIN = 1.0
-
-
-async def find(ctx: RunContext) -> LostResults:
-    """Find the Jobs to repeat, and let their steps run. Raises BevelError."""
-    lost = await ctx.evaluate(lambda now: find_lost_results(now, ctx.decisions))
-    for step_id in lost.jobs:
-        ctx.decisions[step_id] = replace(ctx.decisions[step_id], ready=False)
-    return lost
-
-
-async def find_repairs(ctx: RunContext) -> dict[str, str]:
-    """Return what the run repairs at releases that stay as they are, by step. Raises BevelError."""
-    lost = ctx.schedule.returning.lost if ctx.schedule.returning is not None else LostResults()
-    return await ctx.evaluate(lambda now: list_repairs(now, ctx.decisions, lost))
 
 
 async def repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) -> Result | None:

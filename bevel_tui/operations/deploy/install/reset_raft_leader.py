@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from bevel_tui.clusters.nodes.node_control import NodePods, delete_pods, read_pods, wait_until_working
 from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
-from bevel_tui.operations.deploy.run.returning_nodes import ForgottenLedgers
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.returning_nodes import ForgetfulNodes
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.objects import get_name
@@ -23,27 +23,27 @@ from bevel_tui.records.text.shell import kubectl
 _PATIENCE = 300.0
 
 
-async def restart_other_nodes(ctx: RunContext, ledgers: ForgottenLedgers, step: ReleaseStep) -> Result | None:
+async def restart_other_nodes(ctx: RunContext, nodes: ForgetfulNodes, step: ReleaseStep) -> Result | None:
     """Restart the other nodes before `step` returns, once in a run. Return None if it may return. Raises ApiError."""
-    sets = {ref for node in ledgers.returning if node.cluster == step.cluster for ref in list_consensus_sets(node)}
-    if step not in ledgers.returning and sets.isdisjoint(step.stores_in):
+    sets = {ref for node in nodes.returning if node.cluster == step.cluster for ref in list_consensus_sets(node)}
+    if step not in nodes.returning and sets.isdisjoint(step.stores_in):
         return None
-    async with ledgers.lock:
-        if ledgers.forgotten:
+    async with ctx.schedule.leader_reset:
+        if ctx.schedule.is_leader_reset:
             return None
-        names = ", ".join(node.release for node in ledgers.returning)
-        foreign_names = [node.release for node in ledgers.others if not node.managed]
+        names = ", ".join(node.release for node in nodes.returning)
+        foreign_names = [node.release for node in nodes.others if not node.managed]
         if foreign_names:
             text = (
                 f"{names} lost blocks that the leader expects. Ask the other operators to restart "
                 f"{', '.join(foreign_names)}, one at a time, if {names} stops with an error."
             )
             ctx.emit(Notice(level="warning", step=step.id, cluster=step.cluster, text=text))
-        for other_node in ledgers.others:
+        for other_node in nodes.others:
             if other_node.managed and (ended := await _restart_node(ctx, step, other_node, names)) is not None:
                 return ended
-        ledgers.forgotten = True
-        for crashed in ledgers.crashed:  # it would wait for minutes until its next start
+        ctx.schedule.is_leader_reset = True
+        for crashed in nodes.crashed:  # it would wait for minutes until its next start
             await delete_pods(ctx.access(crashed), await read_pods(_find_pods(ctx, crashed)))
     return None
 

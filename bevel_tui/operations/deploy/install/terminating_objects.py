@@ -10,15 +10,19 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import evaluate_in
+from bevel_tui.clusters.observe import apply_rule, observe_again
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.operations.deploy.install import terminating_crds
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import apply_to_each
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted
 from bevel_tui.records.objects import get_status
@@ -47,28 +51,36 @@ def is_deletion_blocked(namespace: Mapping[str, Any]) -> bool:
     return False
 
 
-async def wait_for_namespaces(ctx: RunContext) -> None:
-    """Wait until the plan's namespaces that are being deleted are gone. Raises BevelError.
+async def wait_for_namespaces(run: Run, proposal: Proposal) -> Proposal:
+    """Wait until the plan's namespaces that are being deleted are gone. Those whose deletion is blocked are skipped.
 
-    The state of their objects is no basis for decisions. Namespaces whose deletion is blocked are skipped.
+    The state of their objects is no basis for decisions, so the result has a new observation after a wait. Raises BevelError.
     """
-    await gather_all(
-        _wait_for_namespace(ctx, step)
-        for step in ctx.plan.steps
-        if isinstance(step, NamespaceStep) and step.managed and step.cluster in ctx.clusters
-    )
+    steps, proposal = await apply_rule(lambda known: (_list_terminating(known), known), proposal, run.clusters)
+    if not steps:
+        return proposal
+    await gather_all(_wait_for_namespace(run, step) for step in steps)
+    return replace(proposal, running=await observe_again(proposal.running, run.clusters))
 
 
-async def _wait_for_namespace(ctx: RunContext, step: NamespaceStep) -> None:
-    client = ctx.access(step).client
-    ref = ObjectRef("v1", "Namespace", str(step.namespace))
-    namespace = await evaluate_in(client, lambda running: running.get(client.context, ref))
-    if namespace is None or not is_being_deleted(namespace) or is_deletion_blocked(namespace):
-        return
+def _list_terminating(proposal: Proposal) -> list[NamespaceStep]:
+    running = proposal.running
+    steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep)]
+    steps = [step for step in steps if step.managed and step.cluster in running.clusters]
+    namespaces = apply_to_each(lambda step: running.namespace(step.cluster, step.namespace).manifest, steps)
+    return [
+        step
+        for step, namespace in zip(steps, namespaces, strict=True)
+        if namespace is not None and is_being_deleted(namespace) and not is_deletion_blocked(namespace)
+    ]
+
+
+async def _wait_for_namespace(run: Run, step: NamespaceStep) -> None:
+    client, ref = run.clusters[step.cluster].client, ObjectRef("v1", "Namespace", str(step.namespace))
     text = f"Namespace {step.namespace} is still being deleted. The run will start when the deletion is complete."
-    ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
+    run.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     with contextlib.suppress(ApiError):  # a user who may not watch namespaces does not wait for them
-        await ctx.cancel.unless_stopped(until_gone(client, ref, is_deletion_blocked), PATIENCE)
+        await run.cancel.unless_stopped(until_gone(client, ref, is_deletion_blocked), PATIENCE)
 
 
 async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, *, repaired: bool) -> None:

@@ -23,7 +23,7 @@ async def perform(ctx: RunContext, step: Step) -> Result:
     decisions = [ctx.decisions.get(dependant.id) for dependant in ctx.handoffs.awaited_steps[step.id]]
     if all(decision is not None and decision.action == "none" and decision.ready for decision in decisions):
         return Result("unchanged")
-    if step.id in ctx.handoffs.inbox.received.done:
+    if step.id in ctx.tools.inbox.received.done:
         return Result("unchanged")
     if await wait_for_content(ctx, step, lambda received: step.id in received.done):
         return Result("ok")
@@ -36,7 +36,7 @@ _PATIENCE = 10.0
 
 async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[ReceivedContent], bool]) -> bool:
     """Wait until the content that a step needs is imported. Return False if the run stops. Raises ApiError."""
-    if there(ctx.handoffs.inbox.received):
+    if there(ctx.tools.inbox.received):
         return True
     object_caches = [ctx.tools.watcher.object_cache(name, access.client, HOME) for name, access in ctx.clusters.items()]
     await asyncio.gather(*(object_cache.follow(("ConfigMap",)) for object_cache in object_caches))
@@ -44,8 +44,8 @@ async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[Receive
     anyway = True
     while not ctx.cancel.stopping.is_set():
         stamps = tuple(object_cache.stamp for object_cache in object_caches)
-        await ctx.handoffs.inbox.look(stamps, anyway=anyway)
-        if there(ctx.handoffs.inbox.received):
+        await ctx.tools.inbox.look(stamps, anyway=anyway)
+        if there(ctx.tools.inbox.received):
             return True
         if not reported:
             reported = True

@@ -14,7 +14,6 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
@@ -25,6 +24,7 @@ from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
@@ -50,7 +50,7 @@ class CheckSettings:
     """
 
     reach: Reach
-    plan: PlanLike
+    plan: Plan
     emit: Emitter
     cancel: Cancellation
     hosts: dict[str, str]

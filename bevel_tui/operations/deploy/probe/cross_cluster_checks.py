@@ -27,8 +27,10 @@ from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_t
 from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_context import CheckProgress, RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone
@@ -48,6 +50,20 @@ def final_check_steps(steps: Iterable[Step]) -> tuple[CheckStep, ...]:
     return tuple(
         replace(step, id=f"{step.cluster}/matrix", needs=everyone, endpoints=(), domain=None, estimate=SECONDS)
         for step in checks
+    )
+
+
+def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgress:
+    """Return the final checks after `steps`, with those that earlier runs have not made."""
+    final_steps, running = final_check_steps(steps), proposal.running
+    marks = running.pending_checks if final_steps else {}
+    is_first = not running.has_inventory and all(each.state == "new" for each in proposal.network.organizations)
+    common_checks = platform(proposal.network.platform.type).checks().common
+    return CheckProgress(
+        final_steps=final_steps,
+        pending_clusters=frozenset(marks),
+        needs_transaction=bool(final_steps) and (is_first or stored_records.TRANSACTION in marks.values()),
+        results=CheckRounds((step.id for step in final_steps), common_checks),
     )
 
 
@@ -75,7 +91,7 @@ async def cancel_early_checks(ctx: RunContext) -> None:
 def _should_check_inside(ctx: RunContext) -> bool:
     vantage = ctx.options.vantage
     return vantage != "here" and (
-        vantage is not None or bool(ctx.effects.changed or ctx.schedule.removals or ctx.checks.pending_clusters)
+        vantage is not None or bool(ctx.progress.changed or ctx.proposal.removed or ctx.checks.pending_clusters)
     )
 
 

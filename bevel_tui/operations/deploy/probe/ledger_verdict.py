@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.interfaces import PlanLike
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_nodes
 from bevel_tui.diagnosis.health.judge import judge_health
@@ -16,6 +15,7 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
+from bevel_tui.plan.graph import Plan
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
@@ -36,7 +36,7 @@ _AGAIN = 5.0
 
 async def judge_ledger(
     network: Network,
-    plan: PlanLike,
+    plan: Plan,
     clusters: Mapping[str, ConnectedCluster],
     results: Sequence[CheckResult],
     retry: float,
@@ -69,7 +69,7 @@ async def judge_ledger(
     return None
 
 
-async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
+async def read_health(network: Network, plan: Plan, clusters: Mapping[str, ConnectedCluster]) -> Health | None:
     """The health of the nodes, for the run that holds the Lease. None if no cluster can forward ports."""
     snapshot = await _read_snapshot(network, plan, clusters, (), holds_lease=True)
     return None if snapshot is None else judge_health(snapshot, snapshot.networks[0])
@@ -77,7 +77,7 @@ async def read_health(network: Network, plan: PlanLike, clusters: Mapping[str, C
 
 async def _read_snapshot(
     network: Network,
-    plan: PlanLike,
+    plan: Plan,
     clusters: Mapping[str, ConnectedCluster],
     results: Sequence[CheckResult],
     *,
@@ -93,7 +93,7 @@ async def _read_snapshot(
     return replace(snapshot, answers=answers, ledgers=figures)
 
 
-def _describe_network(network: Network, plan: PlanLike) -> NetworkFacts:
+def _describe_network(network: Network, plan: Plan) -> NetworkFacts:
     releases = [step for step in plan.steps if isinstance(step, ReleaseStep)]
     gateways = {
         step.cluster: f"{step.service.namespace}/{step.service.name}"

@@ -16,22 +16,19 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Literal
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.helm.driver import HelmDriver, Operation, Outcome
 from bevel_tui.clusters.kube.client import ApiError, ref_of
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
-from bevel_tui.clusters.observe import begin_observation, evaluate, evaluate_in
-from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
+from bevel_tui.clusters.observe import begin_observation, evaluate
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.decide.gitops_releases import ApplyingProgram, applied_by, release_of, staying_releases
 from bevel_tui.operations.deploy.dns.dns_cleanup import withdraw_records
 from bevel_tui.operations.deploy.install import aggregated_roles, terminating_crds
@@ -41,24 +38,16 @@ from bevel_tui.operations.deploy.install.api_outage import (
     remedy_for,
     retry_after_outage,
 )
-from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
-from bevel_tui.operations.deploy.remove import left_after_destroy
-from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
-from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Hold, Result, Task, execute
-from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
-from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import is_removable, records_id
 from bevel_tui.plan.removal_order import (
     cluster_of,
     in_order,
-    removal_needs,
-    removal_order,
     step_object,
 )
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running, apply_to_each
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.kubernetes.permit import Permit
@@ -76,129 +65,47 @@ CLAIM_GONE = 120.0
 Found = dict[str, dict[tuple[str, str], tuple[Record, ...]]]
 
 
-async def destroy_body(run: Run) -> bool:
-    """Run a removal. Return False if it was stopped before any change. Raises BevelError."""
-    if await purge_local_clusters(run):
-        return True
-    installed_releases = await run.cancel.unless_stopped(_prepare_removal(run))
-    if installed_releases is None:
-        return False
-    proposal, steps = run.proposal, run.proposal.all_steps
-    order = removal_order(steps)
-    staying_notices = [
-        *await _describe_staying_releases(run, order, installed_releases),
-        *loss_gate.describe_kept(proposal.refusals),
-    ]
-    for text in staying_notices:
-        run.emit(Notice(level="warning", text=text))
-    changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
-    if not changing and not staying_notices:
-        run.emit(Notice(text="No part of this network is installed."))
-        await left_after_destroy.report_ledger_data(run, steps)
-        return True
-    secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
-    run.emit.hide(secrets.values())
-    driver = await run.backends.driver(run.options, environment_without_secrets(run.plan.steps))
-    async with hold_leases(run, run.clusters, changing):
-        await confirm_proposal(run, changing)
-        for text in loss_gate.describe_kept(each for each in run.proposal.refusals if each not in proposal.refusals):
-            run.emit(Notice(level="warning", text=text))
-        if not run.options.purge_data:
-            await settle_before_removal(run)
-        await Removal(run, driver, installed_releases, run.proposal.permit).carry_out(order, removal_needs(steps))
-        if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
-            emptied = changing.intersection(_list_emptied_clusters(run.proposal))
-            last_inventory = recorded_state.select_inventory(
-                [proposal.running.records_in(name) for name in run.clusters]
-            )
-            await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
-            await left_after_destroy.report(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
-    return True
-
-
-def _list_emptied_clusters(proposal: Proposal) -> list[str]:
-    """Return the clusters whose inventory is deleted. With a purge, a founding record counts too."""
-    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
-    stored = {
-        name: proposal.running.records_in(name)
-        for name in proposal.running.clusters
-        if records_id(name) not in kept_ids
-    }
-    return [name for name, each in stored.items() if each.inventory or (each.founding and proposal.command.purge)]
-
-
-async def _prepare_removal(run: Run) -> Found:
-    """Connect, observe and decide. Return the installed releases. Raises BevelError."""
-    await run.open(list_used_clusters(run.plan, run.command))
-    run.adopt(await make_proposal(run.preset, run.clusters, run.command, run.options, run.backends))
-    run.proposal.enforce()
-    order = removal_order(run.proposal.all_steps)
-    for step in order:
-        run.progress.steps.setdefault(step.id, step)
-    run.started(order)
-    return await found_releases(run, order)
-
-
-async def found_releases(run: Run, steps: Iterable[Step]) -> Found:
-    """Return the present records of all releases in the namespaces of `steps`. Raises BevelError."""
+def list_installed_releases(running: Running, steps: Iterable[Step]) -> Found:
+    """Return the records of all releases in the namespaces of `steps`. Pure."""
     places = sorted(
-        {(s.cluster, str(s.namespace)) for s in steps if isinstance(s, ReleaseStep) and s.cluster in run.clusters}
+        {(s.cluster, str(s.namespace)) for s in steps if isinstance(s, ReleaseStep) and s.cluster in running.clusters}
     )
-    found = await evaluate(
-        lambda now: apply_to_each(lambda place: now.namespace(*place).releases, places),
-        begin_observation(run.network, run.clusters),
-        run.clusters,
-    )
+    found = apply_to_each(lambda place: running.namespace(*place).releases, places)
     records_by_cluster: Found = {}
     for (cluster, namespace), releases in zip(places, found, strict=True):
         records_by_cluster.setdefault(cluster, {}).update({(namespace, name): each for name, each in releases.items()})
     return records_by_cluster
 
 
-async def _describe_staying_releases(run: Run, steps: Iterable[Step], installed_releases: Found) -> tuple[str, ...]:
-    """Return sentences about releases that other programs apply, which stay. Raises BevelError."""
+async def found_releases(run: Run, steps: Sequence[Step]) -> Found:
+    """Return `list_installed_releases` from a new observation. Raises BevelError."""
+    fresh = begin_observation(run.network, run.clusters)
+    return await evaluate(lambda running: list_installed_releases(running, steps), fresh, run.clusters)
 
-    async def one(step: ReleaseStep) -> tuple[ReleaseStep, ApplyingProgram] | None:
-        access = run.clusters[step.cluster]
-        try:
-            applied_releases = await _find_applying_program(step, access, installed_releases)
-        except ApiError as error:
-            raise cluster_error(access.client, error) from None
-        return None if applied_releases is None else (step, applied_releases)
 
-    planned = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in run.clusters]
-    applied_releases = [one for one in await gather_all(map(one, planned)) if one is not None]
+def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tuple[str, ...]:
+    """Return sentences about the releases among `steps` that other programs apply or installed. They stay. Pure."""
+    running, installed = proposal.running, list_installed_releases(proposal.running, steps)
+    planned = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in running.clusters]
+    programs = apply_to_each(lambda step: _find_applying_program(running, step, installed), planned)
+    applied = [(step, program) for step, program in zip(planned, programs, strict=True) if program is not None]
     foreign_notices = [
         f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
         for step in planned
-        if (records := _records_of(step, installed_releases)) and not is_removable(run.proposal, step, records)
+        if (records := _records_of(step, installed)) and not is_removable(proposal, step, records)
     ]
-    return (*staying_releases(applied_releases, purge=run.options.purge_data), *foreign_notices)
+    return (*staying_releases(applied, purge=proposal.command.purge), *foreign_notices)
 
 
 def _records_of(step: ReleaseStep, installed_releases: Found) -> tuple[Record, ...]:
     return installed_releases.get(step.cluster, {}).get((str(step.namespace), step.release), ())
 
 
-async def _find_applying_program(
-    step: ReleaseStep, access: ConnectedCluster, installed_releases: Found
-) -> ApplyingProgram | None:
-    """Return the program that would create a removed release again. Raises ApiError."""
+def _find_applying_program(running: Running, step: ReleaseStep, installed_releases: Found) -> ApplyingProgram | None:
+    """Return the program that would create a removed release again."""
     if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
         return None
-    is_recorded, name = bool(_records_of(step, installed_releases)), access.client.context
-    return await evaluate_in(access.client, lambda now: applied_by(step, partial(now.get, name), recorded=is_recorded))
-
-
-async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
-    name, proposal = run.plan.network_name, run.proposal
-    try:
-        has_founding = await access.client.get(recorded_state.ref(name)) is not None
-        if not has_founding and proposal.former_state is not None and not run.options.purge_data:
-            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_state, name))
-        await delete_records(access, name, proposal.permit, last_inventory)
-    except ApiError as error:
-        raise cluster_error(access.client, error) from None
+    return applied_by(step, partial(running.get, step.cluster), recorded=bool(_records_of(step, installed_releases)))
 
 
 async def delete_records(
@@ -266,7 +173,7 @@ class Removal:
         ]
         capacity = {"helm": options.helm_processes}
         capacity.update({f"helm/{name}": options.helm_per_cluster for name in self.run.clusters})
-        await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.observe())
+        await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.report_step)
         # at the end, so that no release waits for the pods of another one
         await gather_all(self._wait_for_claim(cluster, claim) for cluster, claim in self._deleted_claims)
 
@@ -313,7 +220,8 @@ class Removal:
 
     async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
         records = _records_of(step, self.found)
-        applied = await _find_applying_program(step, access, self.found)
+        fresh = begin_observation(self.run.network, self.run.clusters)
+        applied = await evaluate(lambda now: _find_applying_program(now, step, self.found), fresh, self.run.clusters)
         if applied is not None or (records and not is_removable(self.run.proposal, step, records)):
             self._staying.add((step.cluster, str(step.namespace)))
             if applied is not None:

@@ -30,13 +30,13 @@ from bevel_tui.records.kubernetes.permit import Permit
 
 
 async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str, str] | None]) -> None:
-    """Remove the objects of the steps in `ctx.created`.
+    """Remove the objects of the steps in `Progress.created`.
 
     `before` has the inventory of each cluster before the run. A second stop request also ends the rollback; the next
     run finds the remaining objects. Raises BevelError for clusters that do not respond.
     """
     run.progress.rolled_back = True
-    created_steps = [step for step in run.plan.steps if step.id in ctx.effects.created]
+    created_steps = [step for step in run.plan.steps if step.id in ctx.progress.created]
     order = removal_order(created_steps)
     needs = removal_needs(run.plan.steps)
     removed_ids = {step.id for step in order}
@@ -54,7 +54,7 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
     forwarding = asyncio.create_task(_forward_abort(run.cancel, cancel))
     try:
         installed_releases = await found_releases(run, order)
-        inherited = {PREFIX + name for name in ctx.effects.inherited}
+        inherited = {PREFIX + name for name in ctx.progress.inherited}
         founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
         changes = await evaluate(
             lambda now: removals.list_for_rollback(replace(run.proposal, running=now), renamed, inherited, founded),

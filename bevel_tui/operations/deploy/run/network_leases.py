@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncIterator, Iterable
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -18,9 +18,7 @@ from bevel_tui.records.events import Notice
 
 
 @contextlib.asynccontextmanager
-async def hold_leases(
-    run: Run, clusters: Mapping[str, ConnectedCluster], names: Iterable[str]
-) -> AsyncIterator[tuple[str, ...]]:
+async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str, ...]]:
     """Hold the Lease in every cluster that will change. Raises BevelError(LEASE_HELD).
 
     Yields the clusters in which the Lease was taken over from an interrupted run. That run may have made changes since
@@ -37,7 +35,7 @@ async def hold_leases(
 
     cluster_names = sorted(set(names))
     leases = [
-        Lease(clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=tell)
+        Lease(run.clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=tell)
         for name in cluster_names
     ]
     # All runs take the Leases in the same order, starting with the first one. Otherwise two simultaneous runs could
@@ -70,7 +68,7 @@ async def hold_leases(
             )
 
     try:
-        await gather_all(take(lease, clusters[name]) for lease, name in zip(leases, cluster_names, strict=True))
+        await gather_all(take(lease, run.clusters[name]) for lease, name in zip(leases, cluster_names, strict=True))
         run.leases.update(zip(cluster_names, leases, strict=True))
         yield tuple(taken_over)
     finally:

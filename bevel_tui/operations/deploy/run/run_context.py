@@ -4,33 +4,25 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.helm.driver import HelmDriver
-from bevel_tui.clusters.interfaces import ChartProvider, ClusterClient, PlanLike
 from bevel_tui.clusters.nodes.node_stops import NodeStops
-from bevel_tui.clusters.object_watches import Watcher
-from bevel_tui.clusters.observe import Readers, begin_observation, evaluate
+from bevel_tui.clusters.observe import apply_rule, begin_observation
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state import inventory
-from bevel_tui.clusters.state.lease import Lease
-from bevel_tui.clusters.state.received_bundles import Inbox
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.handoff_notices import Rounds
-from bevel_tui.operations.deploy.run.reachability_interface import Reach
-from bevel_tui.operations.deploy.run.returning_nodes import ReturningValidators
 from bevel_tui.operations.deploy.run.step_results import Progress
+from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.producers import find_producer, list_private_keys
 from bevel_tui.records.checks import CheckResult
@@ -39,24 +31,10 @@ from bevel_tui.records.steps import CheckStep, HandoffStep, ObjectRef, ReleaseSt
 T = TypeVar("T")
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class StepTools:
-    """What steps work with. `folder` is private and temporary; it holds the copies of charts."""
-
-    driver: HelmDriver
-    charts: ChartProvider
-    reach: Reach
-    secrets: Secrets
-    watcher: Watcher
-    folder: Path
-
-
 @dataclass(slots=True)
 class Schedule:
-    """Order of the steps, beyond the needs of the plan. Written by `deploy` before the first step runs."""
+    """Order of the steps, beyond the needs of the plan. Written by `execute_plan` before the first step runs."""
 
-    #: existing objects of an earlier plan that are to be removed
-    removals: tuple[Step, ...] = ()
     #: parts of a release that other steps wait for instead of its end
     parts: dict[str, set[StepNeed]] = field(default_factory=dict)
     #: nodes that are changed one after the other, and must take part in the ledger before the next one
@@ -65,19 +43,9 @@ class Schedule:
     after: dict[str, tuple[str, ...]] = field(default_factory=dict)
     #: permits the stops of nodes; None if no running node changes
     stops: NodeStops | None = None
-    #: validators that wait for the ledger of others before they start
-    returning: ReturningValidators | None = None
-
-
-@dataclass(slots=True)
-class Effects:
-    """Ids of the steps that have written to a cluster. Each step adds itself; a rollback reads them."""
-
-    changed: set[str] = field(default_factory=set)
-    #: the steps among them that created new objects
-    created: set[str] = field(default_factory=set)
-    #: new releases that found data of an earlier installation; a rollback keeps this data
-    inherited: set[str] = field(default_factory=set)
+    #: `reset_raft_leader` restarts the other nodes once, for all steps that wait for it
+    leader_reset: asyncio.Lock = field(default_factory=asyncio.Lock)
+    is_leader_reset: bool = False
 
 
 @dataclass(slots=True)
@@ -110,8 +78,6 @@ class Handoffs:
 
     #: chart files that this run has handed over: (release step, chart path) -> content
     files: dict[tuple[str, str], bytes] = field(default_factory=dict)
-    #: bundles imported from other operators
-    inbox: Inbox = field(default_factory=Inbox)
     #: handoffs that other operators wait for
     notices: Rounds = field(default_factory=lambda: Rounds({}))
     #: steps of other operators that own steps need directly, each with those own steps
@@ -119,14 +85,13 @@ class Handoffs:
     _by_release: Mapping[str, tuple[HandoffStep, ...]] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, network: Network, plan: PlanLike, clients: Iterable[ClusterClient]) -> Handoffs:
+    def of(cls, network: Network, plan: Plan) -> Handoffs:
         """Return the handoffs of a plan, of which none has happened."""
         by_release: dict[str, tuple[HandoffStep, ...]] = {}
         for step in plan.steps:
             if isinstance(step, HandoffStep) and step.target_step is not None:
                 by_release[step.target_step] = (*by_release.get(step.target_step, ()), step)
         return cls(
-            inbox=Inbox(clients, plan.network_name),
             notices=Rounds.of(network, plan.steps),
             awaited_steps=awaited_steps(plan.steps),
             _by_release=by_release,
@@ -158,11 +123,8 @@ class FailureLogs:
 
 @dataclass(slots=True)
 class DnsKnowledge:
-    """Addresses of gateways, and host names that the pods of each cluster resolve. Written by the steps in `dns` and by
-    `dns.wait_cluster_dns`."""
+    """Host names that the pods of each cluster resolve. Written by `dns.wait_cluster_dns`."""
 
-    #: by id of the address step
-    gateway_addresses: dict[str, tuple[str, ...]] = field(default_factory=dict)
     resolved_names: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))
     #: clusters in which no pod can run the query
     silent_clusters: set[str] = field(default_factory=set)
@@ -171,39 +133,33 @@ class DnsKnowledge:
 
 @dataclass(slots=True, kw_only=True)
 class RunContext:
-    """State of one deployment. Only the thread of the event loop uses it.
+    """What the steps share while a proposal is executed. Only the thread of the event loop uses it.
 
-    `progress`, `clusters` and `leases` are those of the `Run`. `control` is None if the run is not attended.
+    `progress` and `clusters` are those of the `Run`. `control` is None if the run is not attended.
     """
 
     proposal: Proposal
     network: Network
-    plan: PlanLike
+    plan: Plan
     options: RunOptions
     clusters: Mapping[str, ConnectedCluster]
-    leases: Mapping[str, Lease]
-    #: other networks in these clusters
-    shared: OtherNetworks
     emit: Emitter
     cancel: Cancellation
     control: RunControl | None
     tools: StepTools
     progress: Progress
-    #: the steps of the last deployment
-    former_steps: tuple[Step, ...] = ()
-    #: what `compare_steps` decided, by step
-    decisions: dict[str, Decision] = field(default_factory=dict)
+    #: those of the proposal, until a step is decided again after a failure or a removal
+    decisions: dict[str, Decision]
     schedule: Schedule = field(default_factory=Schedule)
-    effects: Effects = field(default_factory=Effects)
     checks: CheckProgress = field(default_factory=CheckProgress)
     handoffs: Handoffs = field(default_factory=Handoffs)
     logs: FailureLogs = field(default_factory=FailureLogs)
     dns: DnsKnowledge = field(default_factory=DnsKnowledge)
 
-    async def evaluate(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
+    async def evaluate(self, rule: Callable[[Proposal], T]) -> T:
         """Return the result of a pure rule, for the proposal with what the clusters show now. Raises BevelError."""
         fresh = begin_observation(self.network, self.clusters)
-        return await evaluate(lambda now: rule(replace(self.proposal, running=now)), fresh, self.clusters, readers)
+        return await apply_rule(rule, replace(self.proposal, running=fresh), self.clusters)
 
     def access(self, step: Step) -> ConnectedCluster:
         """Return the cluster in which a step acts."""

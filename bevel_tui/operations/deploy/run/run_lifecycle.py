@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import secrets as random
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import UTC, datetime
@@ -27,8 +28,10 @@ from bevel_tui.operations.deploy.run.outcome_exit_code import (
     to_planned_step,
 )
 from bevel_tui.operations.deploy.run.step_results import Progress
+from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task
 from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -99,6 +102,9 @@ _UNVERIFIED = (
 class Run:
     """Shared parts of `deploy`, `check` and `destroy`: connections, events, results, and the end of the run."""
 
+    #: set by `open_tools`
+    tools: StepTools
+
     def __init__(
         self,
         command: Command,
@@ -116,8 +122,6 @@ class Run:
         plan = command.plan or command.planner(network, None)
         #: what the run executes. Until `adopt`, it only has the plan of the preset
         self.proposal = Proposal(command=command, running=Running(network.name), network=network, plan=plan)
-        self.network = network
-        self.plan = plan
         self.options = options
         self.cancel = cancel
         self.backends = backends
@@ -130,22 +134,28 @@ class Run:
         self.control = control
         self.attended: RunAttendance | None = None
         self._started = False
+        self._open_tools = contextlib.AsyncExitStack()
 
     @property
-    def history(self) -> Proposal:
-        """The former name of `proposal`."""
-        return self.proposal
+    def network(self) -> Network:
+        """The network of the proposal."""
+        return self.proposal.network
+
+    @property
+    def plan(self) -> Plan:
+        """The plan of the proposal."""
+        return self.proposal.plan
 
     def adopt(self, proposal: Proposal) -> None:
         """Take the proposal that the run executes, before any step has run, and send its notices."""
-        self.proposal, self.network, self.plan = proposal, proposal.network, proposal.plan
+        self.proposal = proposal
         self.progress.replace_steps(proposal.plan.steps)
         for notice in proposal.notices:
             self.emit(notice)
 
-    def chosen(self) -> tuple[Step, ...]:
-        """Return the steps of the plan that a deployment carries out."""
-        return tuple(step for step in self.plan.steps if self.options.check or not isinstance(step, CheckStep))
+    def select_steps(self, steps: Iterable[Step]) -> tuple[Step, ...]:
+        """Return those of the steps that a deployment with the run's options carries out."""
+        return tuple(step for step in steps if self.options.check or not isinstance(step, CheckStep))
 
     async def events(self, body: Callable[[Run], Awaitable[bool]]) -> AsyncGenerator[AnyEvent]:
         """Run `body` and yield its events. Ends after RunFinished."""
@@ -195,6 +205,17 @@ class Run:
         self.clusters, errors = await connect_some(self.network, names, self.options.kubeconfig, self.backends.connect)
         return errors
 
+    async def open_tools(self) -> None:
+        """Choose Helm, the charts and the other tools for the proposal. They stay open until `close`. Raises BevelError."""
+        opening = open_tools(self.proposal, self.clusters, self.options, self.backends)
+        self.tools = await self._open_tools.enter_async_context(opening)
+        self.emit.hide(self.tools.secrets.values())
+
+    async def close(self) -> None:
+        """Close the tools and the connections."""
+        await self._open_tools.aclose()
+        await close_connections(self.clusters.values())
+
     async def _run_body(self, body: Callable[[Run], Awaitable[bool]]) -> None:
         loop = asyncio.get_running_loop()
         began = loop.time()
@@ -205,7 +226,8 @@ class Run:
         error: BevelError | None = None
         crash: Exception | None = None
         try:
-            complete = await body(self)
+            async with self._open_tools:
+                complete = await body(self)
         except BevelError as refused:
             error = refused
         except ApiError as silent:  # between two steps, or before the first one
@@ -289,38 +311,34 @@ class Run:
         if not cancel.expired:
             self.emit(Interrupted(stage=2))
 
-    def observe(self) -> Callable[[Task, Result | None], None]:
-        """Return a function that reports the start and the end of steps."""
-
-        def report(task: Task, result: Result | None) -> None:
-            step = self.progress.steps[task.id]
-            if result is None:
-                self.progress.attempts[step.id] += 1
-                self.emit(
-                    StepStarted(
-                        step=step.id,
-                        kind=step.kind,
-                        cluster=step.cluster,
-                        namespace=step.namespace,
-                        release=getattr(step, "release", None),
-                        attempt=self.progress.attempts[step.id],
-                        budget=task.budget,
-                    )
-                )
-                return
-            self.progress.record_result(step.id, result)
+    def report_step(self, task: Task, result: Result | None) -> None:
+        """Report the start of a step, or its end if it has a result."""
+        step = self.progress.steps[task.id]
+        if result is None:
+            self.progress.attempts[step.id] += 1
             self.emit(
-                StepFinished(
+                StepStarted(
                     step=step.id,
                     kind=step.kind,
                     cluster=step.cluster,
-                    outcome=result.outcome,
-                    duration=duration_of(result),
-                    reason=result.reason,
-                    remedy=result.remedy,
-                    code=result.code,
-                    kept_by=result.kept_by,
+                    namespace=step.namespace,
+                    release=getattr(step, "release", None),
+                    attempt=self.progress.attempts[step.id],
+                    budget=task.budget,
                 )
             )
-
-        return report
+            return
+        self.progress.record_result(step.id, result)
+        self.emit(
+            StepFinished(
+                step=step.id,
+                kind=step.kind,
+                cluster=step.cluster,
+                outcome=result.outcome,
+                duration=duration_of(result),
+                reason=result.reason,
+                remedy=result.remedy,
+                code=result.code,
+                kept_by=result.kept_by,
+            )
+        )

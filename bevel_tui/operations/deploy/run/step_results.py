@@ -1,4 +1,4 @@
-"""Steps of a run, and what they have done so far. `Run.observe` records it; steps can wait for the results of others."""
+"""Steps of a run, and what they have done so far. `Run.report_step` records it; steps can wait for the results of others."""
 
 from __future__ import annotations
 
@@ -18,6 +18,10 @@ class Progress:
     - `results`: the results of the steps that have ended
     - `attempts`: the number of starts
     - `hosts`: the actual host of each endpoint, by endpoint id
+    - `gateway_addresses`: the addresses of each gateway, by the id of its address step
+    - `changed`: the steps that have written to a cluster. Each step adds itself
+    - `created`: those among them that created new objects, which a rollback removes
+    - `inherited`: new releases that found data of an earlier installation; a rollback keeps this data
     - `codes`: codes of errors that determine the exit code (a chart that cannot be rendered, a lost Lease)
     - `rolled_back`: whether the objects that this run created were removed again
     """
@@ -29,9 +33,13 @@ class Progress:
         self.results: dict[str, Result] = {}
         self.attempts: Counter[str] = Counter()
         self.hosts: dict[str, str] = {}
+        self.gateway_addresses: dict[str, tuple[str, ...]] = {}
+        self.changed: set[str] = set()
+        self.created: set[str] = set()
+        self.inherited: set[str] = set()
         self.codes: set[str] = set()
         self.rolled_back = False
-        self._changed = asyncio.Event()
+        self._new_result = asyncio.Event()
         self._pending: dict[str, tuple[frozenset[str], frozenset[ObjectRef]]] = {}
         self.replace_steps(steps)
 
@@ -51,8 +59,8 @@ class Progress:
         self._wake_waiting()
 
     def _wake_waiting(self) -> None:
-        self._changed.set()
-        self._changed = asyncio.Event()
+        self._new_result.set()
+        self._new_result = asyncio.Event()
 
     def find_unfinished(self, steps: Collection[str]) -> list[str]:
         """Return the steps that have not ended successfully, or not yet."""
@@ -61,7 +69,7 @@ class Progress:
     async def wait_for_success(self, steps: Collection[str]) -> None:
         """Wait until all steps have ended successfully. This may never happen."""
         while self.find_unfinished(steps):
-            await self._changed.wait()
+            await self._new_result.wait()
 
     async def wait_for_failure(self, steps: Collection[str]) -> str:
         """Wait for the first step without success and return its id.
@@ -73,7 +81,7 @@ class Progress:
                 result = self.results.get(step)
                 if result is not None and result.outcome not in DONE:
                     return result.blocked_by or step
-            await self._changed.wait()
+            await self._new_result.wait()
 
     def find_pending_objects(self, plan_steps: Iterable[Step], cluster: str) -> frozenset[ObjectRef]:
         """Return the objects that unfinished steps of the plan will still create in a cluster."""

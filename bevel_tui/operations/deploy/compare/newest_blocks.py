@@ -2,29 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
 from bevel_tui.plan.decide.lost_volumes import list_transaction_endpoints
+from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.records.steps import (
     CheckStep,
     ReleaseStep,
-    Step,
 )
 
 
 async def read_newest_blocks(
-    reach: Reach,
-    network: Network,
-    steps: Iterable[Step],
-    clusters: Mapping[str, ConnectedCluster],
-    nodes: Iterable[ReleaseStep],
+    reach: Reach, clusters: Mapping[str, ConnectedCluster], question: NewestBlocks
 ) -> dict[str, int]:
-    """Return the newest block of each of the `nodes` that answers from this machine, by step. `steps` are those of the plan."""
+    """Ask the nodes from this machine."""
+    network, steps = question.network, question.steps
+    nodes = [step for step in steps if isinstance(step, ReleaseStep) and step.id in question.nodes]
     by_cluster: dict[str, dict[str, str]] = {}
     endpoints = []
     for step in nodes:

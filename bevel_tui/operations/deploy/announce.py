@@ -1,0 +1,79 @@
+"""What a deployment tells the user before its first change."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from bevel_tui.clusters.helm.release_charts import ReleaseCharts
+from bevel_tui.operations.deploy.compare.compare_steps import list_kept_secrets
+from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
+from bevel_tui.plan.decide.decision import list_available_corrections
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import ReleaseStep
+
+
+def announce_steps(run: Run, proposal: Proposal) -> None:
+    """Send RunStarted with all steps, and say what the run leaves in place. Downloads of charts are reported from now on."""
+    steps = run.select_steps(proposal.plan.steps)
+    further_steps = (*proposal.removed, *final_check_steps(steps))
+    run.progress.steps.update({step.id: step for step in further_steps})
+    run.started((*steps, *further_steps), helm=run.tools.driver.name)
+    for text in loss_gate.describe_kept(proposal.refusals):
+        run.emit(Notice(level="warning", text=text))
+    if isinstance(run.tools.charts, ReleaseCharts):  # a program may have given the run other charts
+        run.tools.charts.report_to(lambda text: run.emit(Notice(text=text)))
+
+
+def announce_decisions(run: Run, proposal: Proposal) -> None:
+    """Send the notices that `compare_steps` has added to the run's proposal, and name the placeholder charts."""
+    run.emit.hide(list_kept_secrets(proposal.decisions))
+    for notice in proposal.notices[len(run.proposal.notices) :]:
+        run.emit(notice)
+    if run.progress.results:  # the gateways are installed, and the charts were named before that
+        return
+    steps = [
+        step
+        for name, decision in proposal.decisions.items()
+        if decision.located
+        and decision.located.is_placeholder
+        and isinstance(step := run.progress.steps[name], ReleaseStep)
+    ]
+    if not steps:
+        return
+    text = f"bevel-tui uses placeholder charts for: {', '.join(sorted({step.chart for step in steps}))}."
+    if any(step.origin == "ledger" for step in steps):
+        text += " New rehearsals use Bevel's charts after `bevel-tui doctor` has downloaded them."
+    run.emit(Notice(text=text))
+
+
+def announce_effects(run: Run, proposal: Proposal) -> None:
+    """Say what happens to a network that exists, and which corrections it still lacks afterwards."""
+    if proposal.former_state is None:
+        return
+    for effect in proposal.effects:
+        level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
+        run.emit(Notice(level=level, text=str(effect), code=effect.code or None, is_effect=True))
+    if corrections := list_available_corrections(proposal.decisions):
+        security = sum(correction.is_security for correction in corrections)
+        text = (
+            f"Corrections are available for this network: {len(corrections)}, {security} of them for security. "
+            "`plan --diff` lists them, and `deploy --corrections` applies them."
+        )
+        run.emit(Notice(level="warning" if security else "info", text=text, code="corrections-available"))
+
+
+def announce_network_changes(run: Run, proposal: Proposal) -> None:
+    """Name the clusters that are given up, and a network that another program deployed."""
+    for name, organizations in list_forgotten_clusters(proposal).items():
+        text = (
+            f"The network continues without cluster {name} and {', '.join(organizations)}. Everything that is running "
+            f"there is left in place."
+        )
+        run.emit(Notice(text=text))
+    is_from_others = any(organization.state != "new" for organization in proposal.network.organizations)
+    if is_from_others and not all(stored.inventory for stored in proposal.running.records.values()):
+        run.emit(Notice(text=f"bevel-tui now manages network {proposal.plan.network_name}."))

@@ -1,0 +1,104 @@
+"""Which certificates a deployment revokes.
+
+The certificates in the Secrets decide, and not only the change of the preset: earlier versions revoked nothing, and a
+restore can bring back a revoked certificate.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from bevel_tui.operations.renewal.decide import user_states
+from bevel_tui.operations.renewal.decide.organization_certificates import (
+    OrganizationCertificates,
+    list_own_organizations,
+)
+from bevel_tui.operations.renewal.decide.user_states import RevocationRecord, is_published
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
+from bevel_tui.records.errors import BevelError, Code
+
+
+def plan_revocations(proposal: Proposal) -> Proposal:
+    """Add the effects that only the Secrets show, and the organizations with work. Raises BevelError."""
+    running = proposal.running
+    organizations = [] if proposal.former_state is None else list_own_organizations(proposal.network, running)
+    organizations = [org for org in organizations if org.organization.state == "new"]
+    records = apply_to_each(lambda org: user_states.find_record(org, running), organizations)
+    _refuse_unusable_consents(proposal, [org.organization.name for org in organizations])
+    judged_names = {effect.name for effect in proposal.effects if effect.is_guarded}
+    all_effects, revoking = list(proposal.effects), {}
+    for org, record in zip(organizations, records, strict=True):
+        effects = [effect for effect in _list_effects(proposal, org, record) if effect.name not in judged_names]
+        all_effects += effects
+        if (
+            any(effect.code != USER_STAYS for effect in effects)
+            or select_subjects(judged_names, USER, org)
+            or not is_published(org, record)
+            or ((record.lists or user_states.find_users(org)) and _may_lack_lists(proposal, org))
+        ):
+            revoking[org.organization.name] = org.organization.cluster
+    return replace(proposal, effects=tuple(all_effects), revoking=revoking)
+
+
+def _refuse_unusable_consents(proposal: Proposal, names: list[str]) -> None:
+    """These consents are also requests, so a mistyped one must not pass for a revocation."""
+    owner = f"(?:{'|'.join(names)})"
+    for consent in proposal.command.allowed:
+        is_usable = names and re.fullmatch(rf"{CERTIFICATE}{owner}/[0-9a-fA-F]{{1,40}}|{IDENTITY}{owner}/.+", consent)
+        is_release = any(
+            consent.endswith(f"{step.namespace}/{getattr(step, 'release', '')}") for step in proposal.former_steps
+        )
+        if consent.startswith((CERTIFICATE, IDENTITY)) and not is_usable and not is_release:
+            raise BevelError(
+                Code.USAGE,
+                f"{consent!r} names nothing that bevel-tui can revoke for your organizations.",
+                remedy=f"Write {CERTIFICATE}ORGANIZATION/SERIAL-NUMBER (hexadecimal), or {IDENTITY}ORGANIZATION/NAME.",
+            )
+
+
+def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> Iterator[Effect]:
+    name, unfinished = org.organization.name, user_states.list_unfinished(org, record)
+    for user in sorted(unfinished):
+        fate = "gets new keys" if user in org.own.list_users(org.organization) else "loses access"
+        sentence = f"user {user} of {name} {fate}, because an earlier run has revoked it or begun to"
+        yield make_effect("user-revoked", f"{name}/{user}", sentence, "note", f"{USER}{name}/{user}")
+    for user, deviation in user_states.list_deviations(org).items():
+        consent, sentence = f"{USER}{name}/{user}", f"user {user} of {name} {deviation}"
+        if consent in proposal.command.allowed:
+            yield make_effect("user-revoked", f"{name}/{user}", f"{sentence}: it is revoked now", "risk", consent)
+        elif user not in unfinished:
+            sentence += f". To revoke it, run: bevel-tui deploy {proposal.network.name} --allow-destructive {consent}"
+            yield make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
+    identities, serials = list_strangers(proposal, org, record)
+    user_states.refuse_own(org, identities, serials)
+    if identities or serials:
+        sentence = f"{name} revokes {', '.join([*map(ascii, identities), *(f'{serial:x}' for serial in serials)])}"
+        yield make_effect("strangers-revoked", name, sentence, "warning")
+
+
+def _may_lack_lists(proposal: Proposal, org: OrganizationCertificates) -> bool:
+    """Whether a channel is new, or the CA is installed again: the record or the ledger may then be from a backup."""
+    ca = release_id(org.organization.cluster, org.namespace, org.own.authority(proposal.network, org.organization))
+    is_returning = ca in proposal.decisions and proposal.decisions[ca].action == "install"
+    return is_returning or any(effect.code == "channel-created" for effect in proposal.effects)
+
+
+def select_subjects(consents: Iterable[str], kind: str, org: OrganizationCertificates) -> set[str]:
+    """The users, identities or serial numbers of an organization that the consents of this kind name."""
+    prefix = f"{kind}{org.organization.name}/"
+    return {consent.removeprefix(prefix) for consent in consents if consent.startswith(prefix)}
+
+
+def list_strangers(
+    proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord
+) -> tuple[list[str], list[int]]:
+    """The identities and serial numbers that the user has named, and that are not revoked yet."""
+    consents = proposal.command.allowed
+    serials = {int(text, 16) for text in select_subjects(consents, CERTIFICATE, org)}
+    identities = select_subjects(consents, IDENTITY, org) - record.identities
+    return sorted(identities), sorted(serials - record.serials)

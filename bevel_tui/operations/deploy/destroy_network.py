@@ -1,0 +1,124 @@
+"""`destroy`, from the preset to the emptied clusters: observe, decide, execute. `remove.destroy` removes the single steps."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import apply_rule, observe
+from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
+from bevel_tui.clusters.state import recorded_state
+from bevel_tui.operations.deploy.confirm import confirm_proposal
+from bevel_tui.operations.deploy.propose import list_readers, list_used_clusters
+from bevel_tui.operations.deploy.remove import left_after_destroy
+from bevel_tui.operations.deploy.remove.destroy import (
+    Removal,
+    delete_records,
+    describe_staying_releases,
+    list_installed_releases,
+)
+from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
+from bevel_tui.operations.deploy.run.network_leases import hold_leases
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removals import records_id
+from bevel_tui.plan.removal_order import (
+    cluster_of,
+    removal_needs,
+    removal_order,
+)
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import DnsStep, Step
+
+
+async def destroy_network(run: Run) -> bool:
+    """Run a removal. Return False if it was stopped before any change. Raises BevelError."""
+    if await purge_local_clusters(run):
+        return True
+    proposal = await run.cancel.unless_stopped(_observe_and_decide(run))
+    if proposal is None:
+        return False
+    await execute(run, proposal)
+    return True
+
+
+async def _observe_and_decide(run: Run) -> Proposal:
+    """Return a proposal that no rule refuses. Raises BevelError."""
+    await run.open(list_used_clusters(run.plan, run.command))
+    running = await observe(
+        run.preset, run.clusters, run.command, list_readers(run.clusters, run.options, run.backends)
+    )
+    proposal = decide(run.preset, running, run.command)
+    run.adopt(proposal)
+    proposal.enforce()
+    order = removal_order(proposal.all_steps)
+    for step in order:
+        run.progress.steps.setdefault(step.id, step)
+    run.started(order)
+    return await apply_rule(partial(_add_staying, order), proposal, run.clusters)
+
+
+def _add_staying(order: tuple[Step, ...], proposal: Proposal) -> Proposal:
+    staying = (*describe_staying_releases(proposal, order), *loss_gate.describe_kept(proposal.refusals))
+    return replace(proposal, staying=staying)
+
+
+async def execute(run: Run, proposal: Proposal) -> None:
+    """Remove the steps under the Leases, and then the network's records. Raises BevelError."""
+    run.proposal, steps = proposal, proposal.all_steps
+    for text in proposal.staying:
+        run.emit(Notice(level="warning", text=text))
+    changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
+    if not changing and not proposal.staying:
+        run.emit(Notice(text="No part of this network is installed."))
+        await left_after_destroy.report_ledger_data(run, steps)
+        return
+    secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
+    run.emit.hide(secrets.values())
+    driver = await run.backends.driver(run.options, environment_without_secrets(run.plan.steps))
+    async with hold_leases(run, changing):
+        await confirm_proposal(run, changing)
+        for text in loss_gate.describe_kept(each for each in run.proposal.refusals if each not in proposal.refusals):
+            run.emit(Notice(level="warning", text=text))
+        if not run.options.purge_data:
+            await settle_before_removal(run)
+        order = removal_order(steps)
+        removal = Removal(run, driver, list_installed_releases(proposal.running, order), run.proposal.permit)
+        await removal.carry_out(order, removal_needs(steps))
+        if all(result.outcome in {"ok", "unchanged"} for result in run.progress.results.values()):
+            emptied = changing.intersection(_list_emptied_clusters(run.proposal))
+            last_inventory = recorded_state.select_inventory(
+                [proposal.running.records_in(name) for name in run.clusters]
+            )
+            await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
+            await left_after_destroy.report(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
+
+
+def _list_emptied_clusters(proposal: Proposal) -> list[str]:
+    """Return the clusters whose inventory is deleted. With a purge, a founding record counts too."""
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    stored = {
+        name: proposal.running.records_in(name)
+        for name in proposal.running.clusters
+        if records_id(name) not in kept_ids
+    }
+    return [name for name, each in stored.items() if each.inventory or (each.founding and proposal.command.purge)]
+
+
+async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
+    name, proposal = run.plan.network_name, run.proposal
+    try:
+        has_founding = await access.client.get(recorded_state.ref(name)) is not None
+        if not has_founding and proposal.former_state is not None and not run.options.purge_data:
+            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_state, name))
+        await delete_records(access, name, proposal.permit, last_inventory)
+    except ApiError as error:
+        raise cluster_error(access.client, error) from None

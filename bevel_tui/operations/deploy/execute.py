@@ -1,0 +1,215 @@
+"""`execute` for a deployment: take the Leases, store the records, and carry out the removals and the steps.
+
+If there is nothing to change and the records are current, no Lease is taken and nothing is written.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable
+from typing import Any
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gather import gather_all
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import apply_rule, evaluate
+from bevel_tui.clusters.state import interrupted_checks
+from bevel_tui.clusters.state.lease import delete_dead_lease
+from bevel_tui.operations.deploy import gateways_first
+from bevel_tui.operations.deploy.announce import announce_network_changes
+from bevel_tui.operations.deploy.compare.compare_steps import compare_again
+from bevel_tui.operations.deploy.confirm import confirm_proposal
+from bevel_tui.operations.deploy.decide.lost_objects import list_repairs
+from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
+from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
+from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
+from bevel_tui.operations.deploy.remove.rollback import roll_back
+from bevel_tui.operations.deploy.revoke_users import apply_revocations, begin_revocations
+from bevel_tui.operations.deploy.run.network_leases import hold_leases
+from bevel_tui.operations.deploy.run.network_records import (
+    FoundingRecord,
+    are_facts_outdated,
+    find_outdated_records,
+    write_final_inventory,
+    write_records,
+)
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.running import founding_record, volumes
+from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
+from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.step_effects import list_changed_releases
+from bevel_tui.plan.removal_order import cluster_of
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import CheckStep, HandoffStep
+
+
+async def execute(run: Run, proposal: Proposal) -> None:
+    """Change the clusters as proposed, or only check the network if there is nothing to change. Raises BevelError."""
+    run.proposal = proposal
+    ctx = begin_execution(run, proposal)
+    announce_network_changes(run, proposal)
+    repairs = await apply_rule(list_repairs, proposal, run.clusters)
+    changing_clusters = _find_changing_clusters(ctx, repairs) | set(proposal.revoking.values())
+    is_changing = bool(changing_clusters or proposal.removals.steps)
+    record = await evaluate(
+        lambda running: founding_record.begin_record(proposal, running, is_changing=is_changing),
+        proposal.running,
+        run.clusters,
+    )
+    outdated_records = find_outdated_records(proposal, record, ctx.checks.pending_mark)
+    if not is_changing and not are_facts_outdated(proposal, outdated_records):
+        outdated_records = {}
+    changing_clusters |= outdated_records.keys()
+    if record.state is not None and record.state.stage == "begun":  # its end is recorded everywhere
+        changing_clusters |= ctx.clusters.keys()
+    unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
+    await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
+    if changing_clusters:
+        await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
+    else:
+        if ctx.checks.pending_clusters:
+            ctx.emit(Notice(text=interrupted_checks.AGAIN))
+        await execute_plan(run, ctx, proposal.plan.steps)
+        await _clear_marks(run, ctx, ctx.checks.pending_clusters)
+    if _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set():
+        await update_expiry_alerts(run.network, run.clusters)
+
+
+async def _change_clusters(
+    run: Run,
+    ctx: RunContext,
+    names: set[str],
+    record: FoundingRecord,
+    outdated_records: dict[str, list[dict[str, Any]]],
+) -> None:
+    """Hold the Leases of these clusters, record the network, carry out the plan, and check the result.
+
+    The checks from inside count as pending until they have ended. Raises BevelError.
+    """
+    network = run.plan.network_name
+    former_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
+    async with hold_leases(run, names) as taken_over:
+        await confirm_proposal(run, names)
+        if taken_over:
+            await compare_again(ctx)
+        await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
+        await volumes.mark_before_changes(
+            run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
+        )
+        marked_clusters = await _mark_pending(run, ctx, names)
+        changing_steps = [
+            step for step in run.plan.steps if step.id in ctx.decisions and may_change(ctx.decisions[step.id])
+        ]
+        is_complete = False
+        try:
+            await begin_revocations(run)
+            await _apply_changes(run, ctx)
+            if _has_succeeded(run, checks=False):
+                await _finish_revocations(run)
+            is_complete = _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
+        finally:
+            with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
+                await volumes.mark_after_changes(run, changing_steps)
+            await founding_record.write_after_changes(run, record, is_complete=is_complete)
+        await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
+        if run.control is not None and run.control.rollback:
+            await roll_back(run, ctx, former_inventories)
+            newly_marked = marked_clusters - ctx.checks.pending_clusters
+            await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
+
+
+async def _finish_revocations(run: Run) -> None:
+    """Raises BevelError also after a stop, because the run has no failed step and would count as a success."""
+    if not run.cancel.stopping.is_set():
+        await run.cancel.unless_stopped(apply_revocations(run))
+    if run.cancel.stopping.is_set() and run.proposal.revoking and not (run.control and run.control.rollback):
+        code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
+        raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
+
+
+def _find_changing_clusters(ctx: RunContext, repairs: Iterable[str]) -> set[str]:
+    """Return the clusters in which steps will change, remove or repair something. `repairs` are ids of steps."""
+    changing_clusters = {cluster_of(step) for step in ctx.proposal.removed}
+    changing_clusters |= {ctx.progress.steps[name].cluster for name in repairs}
+    for name, decision in ctx.decisions.items():
+        if may_change(decision):
+            step = ctx.progress.steps[name]
+            changing_clusters.add(step.target_cluster if isinstance(step, HandoffStep) else step.cluster)
+    return changing_clusters
+
+
+async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
+    """Delete the Lease of an interrupted run that had completed its changes. No later run would delete it."""
+    with contextlib.suppress(ApiError):
+        await delete_dead_lease(access.client, network)
+
+
+async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset[str]:
+    """Mark the checks from inside as pending in the clusters that will change.
+
+    Return these clusters. Raises BevelError.
+    """
+    mark = ctx.checks.pending_mark
+    if mark is None:
+        return frozenset()
+    for name in sorted(names):
+        try:
+            await interrupted_checks.add_marks([ctx.clusters[name]], run.plan.network_name, mark)
+        except ApiError as error:
+            raise cluster_error(ctx.clusters[name].client, error) from None
+    return frozenset(names)
+
+
+async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> None:
+    """Remove the marks for pending checks if the final check of every cluster has ended, with any result."""
+    final_results = [run.progress.results.get(step.id) for step in ctx.checks.final_steps]
+    if (
+        marked
+        and final_results
+        and all(end is not None and end.outcome in {"ok", "unchanged", "failed"} for end in final_results)
+    ):
+        await interrupted_checks.remove_marks((ctx.clusters[name] for name in sorted(marked)), run.plan.network_name)
+
+
+async def _apply_changes(run: Run, ctx: RunContext) -> None:
+    """Remove the objects that must make room, carry out the plan, then remove the others. Stop at the first failure."""
+    removal_ids = {step.id for step in ctx.proposal.removed}
+    if not removal_ids:
+        await execute_plan(run, ctx, gateways_first.list_remaining_steps(ctx))
+        return
+    installed_releases = await found_releases(run, run.proposal.removals.steps)
+    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, kept=run.proposal.removals.kept)
+    needs = {step.id: tuple(need for need in step.needs if need in removal_ids) for step in run.proposal.removals.steps}
+    early_steps = tuple(step for step in run.proposal.removals.early if step.id in removal_ids)
+    if early_steps:
+        await removal.carry_out(early_steps, needs)
+        if not _has_succeeded(run):
+            return
+        await compare_again(ctx)
+    await execute_plan(run, ctx, ctx.plan.steps)
+    late_steps = tuple(step for step in run.proposal.removals.late if step.id in removal_ids)
+    if not _has_succeeded(run, checks=False):
+        return
+    await wait_for_removals(ctx)
+    removed_ids = {step.id for step in early_steps}
+    await removal.carry_out(
+        late_steps, {name: tuple(n for n in needed_ids if n not in removed_ids) for name, needed_ids in needs.items()}
+    )
+    if _has_succeeded(run, checks=False):
+        await gather_all(write_final_inventory(run, access) for access in run.clusters.values())
+
+
+def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
+    """Whether all steps so far succeeded.
+
+    With `checks=False`, failed checks are ignored: they do not prevent a removal.
+    """
+    return all(
+        result.outcome in {"ok", "unchanged", "skipped"}
+        or (not checks and isinstance(run.progress.steps[name], CheckStep))
+        for name, result in run.progress.results.items()
+    )

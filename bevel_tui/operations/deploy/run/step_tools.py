@@ -1,0 +1,80 @@
+"""What a deployment needs beyond the clusters' API: Helm, charts, secrets and probes. `plan --diff` uses them without a run."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.helm.driver import HelmDriver
+from bevel_tui.clusters.interfaces import ChartProvider
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.object_watches import Watcher
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
+from bevel_tui.clusters.state.received_bundles import Inbox
+from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.operations.deploy.run.reachability_interface import Reach
+from bevel_tui.operations.deploy.run.workdir import workdir
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.records.steps import HandoffStep
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StepTools:
+    """`inbox` has the bundles of other operators. `folder` is private and temporary; it holds the copies of charts."""
+
+    clusters: Mapping[str, ConnectedCluster]
+    options: RunOptions
+    driver: HelmDriver
+    charts: ChartProvider
+    reach: Reach
+    secrets: Secrets
+    inbox: Inbox
+    watcher: Watcher
+    folder: Path
+
+
+def resolve_secrets(plan: Plan) -> Secrets:
+    """Return the values of the secrets that this operator's steps refer to. Raises BevelError if one is missing."""
+    return Secrets.resolve([step for step in plan.steps if step.managed])
+
+
+@contextlib.asynccontextmanager
+async def open_tools(
+    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], options: RunOptions, backends: BackendFactories
+) -> AsyncIterator[StepTools]:
+    """Yield the tools for the plan of a proposal. Raises BevelError."""
+    network, plan, watcher = proposal.network, proposal.plan, Watcher()
+    with workdir() as folder:
+        try:
+            yield StepTools(
+                clusters=clusters,
+                options=options,
+                secrets=resolve_secrets(plan),
+                driver=await backends.driver(options, environment_without_secrets(plan.steps)),
+                charts=backends.charts(network, options, clusters),
+                reach=backends.reach(network, options),
+                inbox=await _open_inbox(plan, clusters),
+                watcher=watcher,
+                folder=folder,
+            )
+        finally:
+            await watcher.close()
+
+
+async def _open_inbox(plan: Plan, clusters: Mapping[str, ConnectedCluster]) -> Inbox:
+    """The imported bundles are only read if the plan needs any."""
+    inbox = Inbox((access.client for access in clusters.values()), plan.network_name)
+    has_imports = any(isinstance(step, HandoffStep) and step.crossing == "import" for step in plan.steps)
+    if has_imports or awaited_steps(plan.steps):
+        try:
+            await inbox.read()
+        except ApiError as error:
+            raise cluster_error(next(iter(clusters.values())).client, error) from None
+    return inbox
