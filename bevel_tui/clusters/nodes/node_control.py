@@ -8,24 +8,14 @@ from __future__ import annotations
 
 import asyncio
 import math
-import re
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.nodes.node_roles import (
-    START_REPORT,
-    find_consensus_container,
-    find_endorser,
-    reports_consensus,
-    reports_start,
-)
+from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import Object, get_name, get_namespace, has_ready_condition
+from bevel_tui.records.objects import Object, get_name, get_namespace
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
@@ -35,35 +25,6 @@ T = TypeVar("T")
 _GONE, _WORKS = 300.0, 900.0
 #: seconds between two reads of a log, which has no watch
 _AGAIN = 1.0
-
-
-@dataclass(frozen=True, slots=True)
-class NodePods:
-    """The pods of a node. `replicas` has their number for each workload.
-
-    With `chart`, a node works only when it takes part in the ledger. Without, ready pods are enough.
-    """
-
-    access: ConnectedCluster
-    namespace: str
-    name: str
-    replicas: Mapping[ObjectRef, int]
-    chart: str = ""
-
-    @classmethod
-    def of_stateful_set(cls, access: ConnectedCluster, namespace: str, name: str, chart: str = "") -> NodePods:
-        """A node that is one StatefulSet with one pod."""
-        return cls(access, namespace, name, {ObjectRef("apps/v1", "StatefulSet", name, namespace): 1}, chart)
-
-    def owns(self, pod: Object) -> bool:
-        """Whether a pod belongs to the node. The owners of a Deployment's pods are its ReplicaSets."""
-        owners = [(owner["kind"], owner["name"]) for owner in pod["metadata"].get("ownerReferences") or ()]
-        return any(
-            (workload.kind, workload.name) == (kind, name)
-            or (kind == "ReplicaSet" and re.fullmatch(re.escape(workload.name) + r"-[a-z0-9]+", name))
-            for workload in self.replicas
-            for kind, name in owners
-        )
 
 
 class StartedByOthers(Exception):  # noqa: N818 - named after the event
@@ -138,7 +99,7 @@ async def _scale(node: NodePods, workload: ObjectRef, count: int, label: str | N
 
 
 async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uids: Collection[str] = ()) -> None:
-    """Wait until all pods are ready and take part in the ledger. Those with `former_uids` do not count.
+    """Wait until all pods of the node work. Those with `former_uids` do not count.
 
     Raises BevelError and ApiError.
     """
@@ -148,30 +109,17 @@ async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uid
             while True:
                 pods = await _wait_for_pods(node, lambda pods: _are_ready(node, pods, former_uids))
                 ready_since = min(ready_since, loop.time())
-                if not await list_silent_pods(node.access.client, node.chart, pods, loop.time() - ready_since):
+                new_pods = [pod for pod in pods if is_ready(pod) and pod["metadata"]["uid"] not in former_uids]
+                if all([await judge_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
                     return
                 await asyncio.sleep(_AGAIN)
     except TimeoutError:
         raise _make_timeout_error(node, "was not ready", seconds) from None
 
 
-async def list_silent_pods(client: ClusterClient, chart: str, pods: Sequence[Object], ready_for: float) -> list[str]:
-    """The ready pods of a chart that do not take part in the ledger yet. `ready_for` is in seconds. Raises ApiError."""
-    if (voter := find_consensus_container(chart)) is not None:
-        return [get_name(pod) for pod in pods if not await reports_consensus(client, pod, voter)]
-    endorser = find_endorser(chart)
-    if (
-        endorser is None
-        or ready_for > START_REPORT
-        or any([await reports_start(client, pod, endorser) for pod in pods])
-    ):
-        return []
-    return [get_name(pod) for pod in pods]
-
-
 def _are_ready(node: NodePods, pods: Sequence[Object], former_uids: Collection[str] = ()) -> bool:
-    new_pods = [pod for pod in pods if pod["metadata"]["uid"] not in former_uids and not is_being_deleted(pod)]
-    return sum(map(has_ready_condition, new_pods)) >= sum(node.replicas.values())
+    new_pods = [pod for pod in pods if pod["metadata"]["uid"] not in former_uids]
+    return sum(map(is_ready, new_pods)) >= sum(node.replicas.values())
 
 
 async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Object]], bool]) -> list[Object]:

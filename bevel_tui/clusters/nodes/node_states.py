@@ -8,17 +8,13 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
-from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_answers import ask_program
+from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
 from bevel_tui.clusters.nodes.node_roles import (
-    START_REPORT,
     count_led_channels,
     find_consensus_container,
-    find_endorser,
     list_consensus_sets,
-    reports_consensus,
-    reports_start,
 )
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State, sees_everybody
@@ -26,8 +22,7 @@ from bevel_tui.platforms.common.node_metrics import Program
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, has_ready_condition, parse_time
+from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
 
@@ -56,36 +51,23 @@ class NodeReader:
         if access is not None:
             try:
                 pods = await access.client.list("v1", "Pod", nodes[0].namespace)
-                states = await gather_all(self.judge_node(access.client, node, pods) for node in nodes)
+                states = await gather_all(self._judge_workloads(access, node, pods) for node in nodes)
                 return dict(zip(nodes, states, strict=True))
             except ApiError:
                 pass  # the endpoints may still answer
         nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
         return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
 
-    async def judge_node(self, client: ClusterClient, node: LedgerNode, pods: Sequence[Object]) -> State:
-        """Whether a node works: its pods are ready, no program in them hangs, and a new one has reported its start.
-
-        `pods` are those of its namespace. Raises ApiError.
-        """
+    async def _judge_workloads(self, access: ConnectedCluster, node: LedgerNode, pods: Sequence[Object]) -> State:
+        """The state of the first workload that does not work. `pods` are those of the namespace. Raises ApiError."""
         step = self.steps[node.id]
-        ready_pods = [pod for pod in pods if has_ready_condition(pod) and not is_being_deleted(pod)]
         for workload in list_workloads(step):
-            pod = next((pod for pod in ready_pods if _belongs_to(pod, workload)), None)
-            if pod is None or await self._has_silent_program(client, node, pod):
-                return "down"
-            if not await _has_started(client, step, pod):
-                return "unknown"
+            own = NodePods.of_release(access, self.network, step, [workload], node.role)
+            pod = next((pod for pod in pods if is_ready(pod) and own.owns(pod)), None)
+            state: State = "down" if pod is None else await judge_pod(own, pod)
+            if state != "working":
+                return state
         return "working"
-
-    async def _has_silent_program(self, client: ClusterClient, node: LedgerNode, pod: Object) -> bool:
-        metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
-        if metrics is None or not isinstance(client, KubeClient):
-            return False
-        programs = metrics.list_programs(node.role, [container["name"] for container in pod["spec"]["containers"]])
-        seconds = self.network.probe.timeout
-        replies = await gather_all(ask_program(client, node.namespace, get_name(pod), one, seconds) for one in programs)
-        return any(reply.state == "silent" for reply in replies)
 
     async def count_led_channels(self, node: LedgerNode) -> int:
         """The number of channels that a node leads; 0 if that cannot be read."""
@@ -182,25 +164,9 @@ def _judge_answers(results: Sequence[CheckResult]) -> State:
     return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
 
 
-async def _has_started(client: ClusterClient, step: ReleaseStep, pod: Object) -> bool:
-    """A pod is ready before its node takes part in the ledger, so a new one must also report that. Raises ApiError."""
-    ready_since = parse_time((find_condition(pod, "Ready") or {}).get("lastTransitionTime")) or 0.0
-    if time.time() - ready_since > START_REPORT:
-        return True
-    voter, endorser = find_consensus_container(step.chart), find_endorser(step.chart)
-    if voter and not await reports_consensus(client, pod, voter):
-        return False
-    return not endorser or await reports_start(client, pod, endorser)
-
-
 def list_workloads(step: ReleaseStep) -> list[ObjectRef]:
     """The workloads that make up the node. Deployments beside a StatefulSet are tools."""
     stateful_sets, deployments = (
         [item.ref for item in step.expects if item.ref.kind == kind] for kind in ("StatefulSet", "Deployment")
     )
     return list_consensus_sets(step) or stateful_sets or deployments
-
-
-def _belongs_to(pod: Object, workload: ObjectRef) -> bool:
-    kind, name = find_owner(pod) or ("", "")
-    return workload.name == (name.rpartition("-")[0] if kind == "ReplicaSet" else name)

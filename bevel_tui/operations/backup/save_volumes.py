@@ -14,12 +14,12 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import (
-    NodePods,
     StartedByOthers,
     run_while_stopped,
     start_node,
     wait_until_working,
 )
+from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_roles import find_endorser
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import Operation, StopSignal
@@ -36,6 +36,7 @@ from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolum
 from bevel_tui.operations.backup.volume_encryption import encrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 
@@ -55,7 +56,8 @@ class _SaveSettings:
     stop_signal: StopSignal
 
     def find_pods(self, node: VolumeNode) -> NodePods:
-        return NodePods(self.clusters[node.cluster], node.namespace, node.release, node.replicas, node.chart)
+        access, role = self.clusters[node.cluster], find_roles(self.network).get(node.id, "")
+        return NodePods(access, node.namespace, node.release, node.replicas, node.chart, self.network, role)
 
 
 @dataclass(slots=True)

@@ -10,7 +10,8 @@ from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_control import NodePods, read_pods, restart_node
+from bevel_tui.clusters.nodes.node_control import read_pods, restart_node
+from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.operations.renewal.decide.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.operations.renewal.enrolment import run_renewal_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal

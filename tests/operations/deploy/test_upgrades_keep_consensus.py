@@ -103,12 +103,12 @@ async def test_one_consensus_node_is_replaced_at_a_time(preset: str, tmp_path: P
 async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch):
     asked_namespaces, asked_times = [], []
 
-    async def starts_late(client, pod, endorser):  # a simulated peer needs no database, so it starts at once
+    async def starts_late(node, pod, waited):  # a simulated peer needs no database, so it starts at once
         asked_namespaces.append(pod["metadata"]["namespace"])
         asked_times.append(time.monotonic())
-        return asked_namespaces.count(asked_namespaces[-1]) > 1
+        return "working" if asked_namespaces.count(asked_namespaces[-1]) > 1 else "unknown"
 
-    monkeypatch.setattr("bevel_tui.clusters.nodes.node_control.reports_start", starts_late)
+    monkeypatch.setattr("bevel_tui.operations.deploy.install.wait_for_return.judge_pod", starts_late)
     text = Path("presets/fabric-two-clusters.yaml").read_text()
     text = text.replace("orderers: 3", "orderers: 1").replace("peers: 2", "peers: 1")
     before, after = (parse(text.replace("platform:\n", start, 1)) for start in UPGRADES["fabric-one-cluster"])

@@ -8,7 +8,8 @@ transactions.
 
 from __future__ import annotations
 
-from bevel_tui.clusters.nodes.node_control import NodePods, delete_pods, read_pods, wait_until_working
+from bevel_tui.clusters.nodes.node_control import delete_pods, read_pods, wait_until_working
+from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
@@ -49,8 +50,7 @@ async def restart_other_nodes(ctx: RunContext, nodes: ForgetfulNodes, step: Rele
 
 
 def _find_pods(ctx: RunContext, step: ReleaseStep) -> NodePods:
-    replicas = dict.fromkeys(list_consensus_sets(step), 1)
-    return NodePods(ctx.access(step), str(step.namespace), step.release, replicas, step.chart)
+    return NodePods.of_release(ctx.access(step), ctx.network, step, list_consensus_sets(step))
 
 
 async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseStep, names: str) -> Result | None:

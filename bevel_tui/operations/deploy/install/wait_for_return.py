@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.clusters.nodes.node_control import NodePods, list_silent_pods, read_pods
+from bevel_tui.clusters.nodes.node_control import read_pods
+from bevel_tui.clusters.nodes.node_pods import NodePods, judge_pod
 from bevel_tui.clusters.nodes.node_roles import (
     find_consensus_container,
     find_endorser,
@@ -14,6 +15,7 @@ from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait, Wa
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import get_name
 from bevel_tui.records.steps import ReleaseStep
 
 #: seconds between two reads of a log
@@ -25,7 +27,7 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
     is_voter = find_consensus_container(step.chart) is not None
     goal = "take part in consensus" if is_voter else "endorse transactions"
     sets = list_consensus_sets(step) or [item.ref for item in step.expects if item.ref.kind == "StatefulSet"]
-    node = NodePods(ctx.access(step), str(step.namespace), step.release, dict.fromkeys(sets, 1), step.chart)
+    node = NodePods.of_release(ctx.access(step), ctx.network, step, sets)
     loop = asyncio.get_running_loop()
     began, is_reported = loop.time(), False
     while is_voter or find_endorser(step.chart) is not None:
@@ -34,7 +36,8 @@ async def wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWa
         unready = [f"{ref.name}-0" for ref, obj in later_sets if judge_readiness(ref.kind, obj).state != "ready"]
         # list the pods again, because the watch of pods can be later than that of StatefulSets
         new_pods = [pod for pod in await read_pods(node) if str(pod["metadata"]["uid"]) not in waiting.objects.history]
-        silent = unready or await list_silent_pods(node.access.client, step.chart, new_pods, loop.time() - began)
+        waited = loop.time() - began
+        silent = unready or [get_name(pod) for pod in new_pods if await judge_pod(node, pod, waited) != "working"]
         if not silent:
             break
         if not is_reported:
