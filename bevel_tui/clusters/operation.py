@@ -1,7 +1,7 @@
 """The way of the commands that change a running network without a deployment: observe, decide, take the Lease, do both again.
 
-Renewal, backup, contracts and repairs each bring one pure rule. They all pass the guards of a deployment first, so that
-none of them changes a cluster that is not the recorded one, not even by a Lease.
+Renewal, backup, contracts and repairs each bring one pure rule, and a function `execute` for its proposal. They all pass the
+guards of a deployment first, so that none of them changes a cluster that is not the recorded one, not even by a Lease.
 """
 
 from __future__ import annotations
@@ -9,14 +9,14 @@ from __future__ import annotations
 import time
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
-from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
 from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.observe import Readers, evaluate, observe
+from bevel_tui.clusters.observe import Readers, apply_rule, evaluate, observe
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
@@ -58,33 +58,22 @@ class Operation:
 
     async def propose(self) -> Proposal:
         """Return what runs, with the refusals that every command shares. Raises BevelError."""
+        running = await observe(self._network, self._clusters, self._command)
+        return await evaluate(partial(decide_operation, self._network, command=self._command), running, self._clusters)
 
-        def decide(running: Running) -> Proposal:
-            return decide_operation(self._network, running, self._command)
-
-        return await evaluate(decide, await observe(self._network, self._clusters, self._command), self._clusters)
-
-    async def apply_rule(self, proposal: Proposal, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
-        """Observe what a pure rule needs beyond the proposal, and return its result. Raises BevelError."""
-        return await evaluate(
-            lambda running: rule(replace(proposal, running=running)), proposal.running, self._clusters, readers
-        )
-
-    async def decide(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
+    async def decide(self, rule: Callable[[Proposal], T]) -> T:
         """Return the result of the command's own rule. Raises BevelError, also for a refusal."""
         proposal = await self.propose()
         proposal.enforce()
-        return await self.apply_rule(proposal, rule, readers)
+        return await apply_rule(rule, proposal, self._clusters)
 
     @asynccontextmanager
-    async def hold(
-        self, rule: Callable[[Proposal], T], stop_signal: StopSignal | None = None, readers: Readers | None = None
-    ) -> AsyncIterator[T]:
+    async def hold(self, rule: Callable[[Proposal], T], stop_signal: StopSignal | None = None) -> AsyncIterator[T]:
         """Hold the network's Leases, and yield what the rule decides under them. Raises BevelError and ApiError."""
         (await self.propose()).enforce()
         clients = {name: access.client for name, access in self._clusters.items()}
         async with hold_network_leases(clients, self._network.name, lost=(stop_signal or StopSignal()).note_lost_lease):
-            yield await self.decide(rule, readers)
+            yield await self.decide(rule)
 
 
 async def evaluate_in(

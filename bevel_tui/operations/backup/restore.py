@@ -21,6 +21,7 @@ from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.decide.decide_restore import (
     FormerNodes,
     NodesInFormerCluster,
+    RestoreProposal,
     decide_restore,
     find_former_nodes,
     list_missing_objects,
@@ -66,15 +67,17 @@ async def restore(
         if not (await decide()).missing and not backup.vault:
             return 0
         async with hold_network_leases({backup.cluster: access.client}, backup.network, lost=lambda why: None):
-            proposal = await decide()
-            written = await _restore_into_vault(backup, vault)
-            with proposal.permit.use(backup.organization, context):
-                created = [await create_missing(access.client, _mark_restored(obj, backup)) for obj in proposal.missing]
-        if not all(
-            created
-        ):  # a controller of the cluster has created objects meanwhile, which may contradict the backup
-            await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
-        return sum(created) + written
+            return await execute(await decide(), access, backup, vault)
+
+
+async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: Backup, vault: str | None) -> int:
+    """Create the missing objects and Vault's secrets, and return their number. Raises BevelError and ApiError."""
+    written = await _restore_into_vault(backup, vault)
+    with proposal.permit.use(backup.organization, access.context):
+        created = [await create_missing(access.client, _mark_restored(obj, backup)) for obj in proposal.missing]
+    if not all(created):  # a controller of the cluster has created objects meanwhile, which may contradict the backup
+        await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
+    return sum(created) + written
 
 
 async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:

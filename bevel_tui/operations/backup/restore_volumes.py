@@ -19,7 +19,11 @@ from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
-from bevel_tui.operations.backup.decide.decide_restored_volumes import decide_restored_volumes, list_pull_secrets
+from bevel_tui.operations.backup.decide.decide_restored_volumes import (
+    RestoredVolumes,
+    decide_restored_volumes,
+    list_pull_secrets,
+)
 from bevel_tui.operations.backup.encrypted_backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
@@ -74,17 +78,22 @@ async def restore(
         hold_network_leases({backup.cluster: access.client}, network.name, lost=lambda why: None),
     ):
         proposal = await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
-        for note in proposal.notes:
-            tell(note)
-        for step in proposal.pull_secrets:
-            await _create_pull_secret(access, network, step)
-        for temporary_class in proposal.temporary_classes:
-            await create_missing(access.client, temporary_class)
-        await _restore_volumes(access, network, _Source(backup, folder, keys, tell), proposal.missing)
-        for temporary_class in proposal.temporary_classes:  # after an error, they stay for the next restore
-            with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
-                await access.client.delete(ref_of(temporary_class))
+        await execute(proposal, access, network, _Source(backup, folder, keys, tell))
     return len(proposal.missing)
+
+
+async def execute(proposal: RestoredVolumes, access: ConnectedCluster, network: Network, source: _Source) -> None:
+    """Create and fill the missing volumes. The caller holds the Lease. Raises BevelError and ApiError."""
+    for note in proposal.notes:
+        source.tell(note)
+    for step in proposal.pull_secrets:
+        await _create_pull_secret(access, network, step)
+    for temporary_class in proposal.temporary_classes:
+        await create_missing(access.client, temporary_class)
+    await _restore_volumes(access, network, source, proposal.missing)
+    for temporary_class in proposal.temporary_classes:  # after an error, they stay for the next restore
+        with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
+            await access.client.delete(ref_of(temporary_class))
 
 
 async def _restore_volumes(

@@ -117,7 +117,7 @@ async def save(
             stop_signal = StopSignal()
             async with Operation(network, clusters).hold(rule, stop_signal) as proposal:
                 settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
-                await _save_nodes(settings, proposal, homes, results)
+                await execute(settings, proposal, homes, results)
         for name, result in results.items():
             if result.error is None:
                 with result.record_error():
@@ -137,13 +137,13 @@ async def save(
     return tuple(replace(result.backup, volumes=tuple(result.volumes)) for result in results.values())
 
 
-async def _save_nodes(
+async def execute(
     settings: _SaveSettings,
     proposal: VolumeProposal,
     homes: Mapping[str, tuple[ConnectedCluster, str]],
     results: Mapping[str, _SavedVolumes],
 ) -> None:
-    """Execute the proposal, and fill `results`. `homes` has each organization's cluster and namespace."""
+    """Stop each node in its turn, save its volumes, and fill `results`. `homes` has each organization's cluster and namespace."""
     for name, result in results.items():
         result.error = result.error or proposal.failures.get(name)
         if result.error is None:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_some
+from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import Operation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import vault_secrets
@@ -27,13 +28,12 @@ async def take_backups(
     saved: list[Backup] = []
     failures: dict[str, BevelError] = {}
     try:
-        operation = Operation(network, clusters)
-        proposal = await operation.propose()
+        proposal = await Operation(network, clusters).propose()
         for organization in own_organizations:
             try:
                 if organization.cluster in unreachable:
                     raise unreachable[organization.cluster]
-                backup = await operation.apply_rule(proposal, partial(select_backup, organization))
+                backup = await apply_rule(partial(select_backup, organization), proposal, clusters)
                 saved.append(replace(backup, vault=await vault_secrets.read(proposal.network, organization, vault)))
             except BevelError as error:
                 failures[organization.name] = error

@@ -68,13 +68,18 @@ async def renew(
     ):
         for line in proposal.list_reports():
             yield line
-        if proposal.organizations:
-            execution = _renew_with_cas(proposal, clusters, stop_signal, wanted)
-        else:
-            execution = self_signed.renew(proposal, clusters, stop_signal)
-        async with aclosing(execution) as reports:
+        async with aclosing(execute(proposal, clusters, stop_signal, wanted)) as reports:
             async for line in reports:
                 yield line
+
+
+def execute(
+    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
+) -> AsyncGenerator[Renewal, None]:
+    """Renew what is due, and yield each result. The caller holds the Leases. Raises BevelError."""
+    if proposal.organizations:
+        return _renew_with_cas(proposal, clusters, stop_signal, wanted)
+    return self_signed.renew(proposal, clusters, stop_signal)
 
 
 @asynccontextmanager

@@ -49,13 +49,18 @@ async def perform(action: Action, kubeconfig: str | None, connect: Connect) -> A
     try:
         async with _take_turn(action, access, kubeconfig):
             proposal = await evaluate_in(access, partial(decide_repair, action), readers=readers)
-            return await _EXECUTORS[action.kind](access, action, proposal)
+            return await execute(proposal, access, action)
     except ProblemError as refusal:
         return ActionDone(ok=False, message=f"{refusal.problem.cause} {refusal.problem.remedy}".rstrip())
     except (ApiError, Forbidden) as error:
         return ActionDone(ok=False, message=f"The cluster rejected the request: {error.message}")
     finally:
         await client.close()
+
+
+async def execute(proposal: RepairProposal, access: ConnectedCluster, action: Action) -> ActionDone:
+    """Change the objects of the proposal. Raises ApiError."""
+    return await _EXECUTORS[action.kind](access, action, proposal)
 
 
 @contextlib.asynccontextmanager
