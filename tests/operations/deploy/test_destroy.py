@@ -19,10 +19,8 @@ from bevel_tui.operations.deploy.remove.destroy import (
     CLAIM_GONE,
     DEFINITION_GONE,
     Removal,
-    in_order,
-    removal_needs,
-    removal_order,
 )
+from bevel_tui.plan.removal_order import in_order, removal_needs, removal_order
 from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef, ReleaseStep
 
 pytestmark = pytest.mark.looptime(start=0)
