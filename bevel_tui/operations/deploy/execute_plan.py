@@ -30,6 +30,7 @@ def begin_execution(run: Run, proposal: Proposal) -> RunContext:
         decisions=dict(proposal.decisions),
         options=run.options,
         clusters=run.clusters,
+        leases=run.leases,
         emit=run.emit,
         cancel=run.cancel,
         control=run.control,

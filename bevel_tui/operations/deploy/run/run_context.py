@@ -13,6 +13,7 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.observe import apply_rule, begin_observation
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import inventory
+from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
@@ -135,7 +136,7 @@ class DnsKnowledge:
 class RunContext:
     """What the steps share while a proposal is executed. Only the thread of the event loop uses it.
 
-    `progress` and `clusters` are those of the `Run`. `control` is None if the run is not attended.
+    `progress`, `clusters` and `leases` are those of the `Run`. `control` is None if the run is not attended.
     """
 
     proposal: Proposal
@@ -143,6 +144,7 @@ class RunContext:
     plan: Plan
     options: RunOptions
     clusters: Mapping[str, ConnectedCluster]
+    leases: Mapping[str, Lease]
     emit: Emitter
     cancel: Cancellation
     control: RunControl | None
