@@ -12,10 +12,10 @@ from bevel_tui.api.documents import plan
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.state.bundle_file import Bundle
-    from bevel_tui.network.history import Past
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.handoff.bundle_import import Taken
     from bevel_tui.plan.graph import Plan
+    from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 
 
 async def hand_over(network: Network, receivers: Iterable[str], options: RunOptions | None = None) -> Bundle:
@@ -48,11 +48,12 @@ def open_bundle(path: Path, network: Network | None = None) -> Bundle:
     return bundle
 
 
-def _after(network: Network, past: Past | None) -> Plan:
+def _after(network: Network, past: PermanentFacts | None) -> Plan:
     """The plan of a network, based on its past if it has one."""
+    from bevel_tui.network.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
 
-    return plan(network) if past is None else build(network, past.after(network))
+    return plan(network) if past is None else build(network, predict_facts(past, network))
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:

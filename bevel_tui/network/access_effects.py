@@ -8,7 +8,7 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.network.history import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
@@ -21,7 +21,7 @@ _CLIENTS = {
 }
 
 
-def list_access_effects(past: Past | None, wanted: Network) -> Iterator[Effect]:
+def list_access_effects(past: PermanentFacts | None, wanted: Network) -> Iterator[Effect]:
     """Yield the changes of access. For a new network (`past` None), yield who can send transactions."""
     if wanted.gateway.type == "none":
         return

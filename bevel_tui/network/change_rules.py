@@ -13,10 +13,10 @@ from dataclasses import dataclass
 from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.gateway_moves import is_gateway_move, list_gateway_effects
-from bevel_tui.network.history import Past
 from bevel_tui.network.membership import list_membership_effects
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
 
@@ -77,7 +77,7 @@ TABLE: tuple[GenesisField, ...] = (
 )
 
 
-def list_effects(past: Past, wanted: Network, listed: Mapping[str, str] | None = None) -> tuple[Effect, ...]:
+def list_effects(past: PermanentFacts, wanted: Network, listed: Mapping[str, str] | None = None) -> tuple[Effect, ...]:
     """The effects of a change from `past`, which is settled, to `wanted`. Those on single nodes are not included.
 
     `listed` is as in `list_membership_effects`.
@@ -108,7 +108,7 @@ def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect
         yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason)
 
 
-def _find_moves(past: Past, wanted: Network) -> Iterator[Effect]:
+def _find_moves(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Organizations that would move. Their names are part of certificates and of other nodes' peer lists.
 
     After `destroy`, `past.applied` lacks the organizations that joined later. Their keys are still where they joined.
@@ -129,7 +129,7 @@ def _find_moves(past: Past, wanted: Network) -> Iterator[Effect]:
             )
 
 
-def is_in_genesis(past: Past, organization: str) -> bool:
+def is_in_genesis(past: PermanentFacts, organization: str) -> bool:
     """Whether the genesis contains an organization, so that it cannot get other keys or another place."""
     founding = past.founding
     return organization == founder(founding).name or (
@@ -138,7 +138,7 @@ def is_in_genesis(past: Past, organization: str) -> bool:
     )
 
 
-def _judge_move(past: Past, name: str, change: tuple[str, str, str], in_genesis: bool) -> Effect:
+def _judge_move(past: PermanentFacts, name: str, change: tuple[str, str, str], in_genesis: bool) -> Effect:
     if in_genesis:
         return Effect(
             *change, "found", GENESIS, f"the genesis and all other organizations use this value to refer to {name}"

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.network.history import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.gateways.facts import GATEWAYS
@@ -20,7 +20,7 @@ def is_gateway_move(former: Network, wanted: Network) -> bool:
     return len({former.gateway.type, wanted.gateway.type} - {"none"}) == 2
 
 
-def list_gateway_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_gateway_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the move since the last complete deployment, or its refusal."""
     former = past.deployed
     if not is_gateway_move(former, wanted):

@@ -14,8 +14,8 @@ from bevel_tui.gateways import external_dns
 from bevel_tui.gateways.common import keep_installed_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network import rules
-from bevel_tui.network.history import Past, grown_ports, resolve_exposure, resolve_network
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import grown_ports, resolve_exposure, resolve_network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.ownership import assign_operators, describe_bundles
@@ -26,6 +26,7 @@ from bevel_tui.plan.stated_variables import add_stated_variables
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import (
     address_step_id,
     check_step_id,
@@ -47,7 +48,7 @@ CHECK_SECONDS = 1.0
 
 
 @pause_garbage_collection()
-def build(network: Network, past: Past | None = None) -> Plan:
+def build(network: Network, past: PermanentFacts | None = None) -> Plan:
     """Return the plan of a network. Equal networks and pasts give equal plans.
 
     `past` is the recorded state of a network that is already running. Raises BevelError(PRESET_INVALID) with all

@@ -18,11 +18,12 @@ from pydantic import BaseModel
 from bevel_tui.network import rules
 from bevel_tui.network.changed_fields import NODES, ChangedField, list_changed_fields, undo_change
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import Past, grown_ports
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import grown_ports, predict_facts
 from bevel_tui.plan.build import build
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import p2p_range
 from bevel_tui.records.effects import Effect, Kind, format_value
@@ -50,11 +51,11 @@ READ_ONCE = {
 _LEDGER_SECTIONS = ("platform", "organizations", "vault")
 
 Steps = Mapping[str, Step]
-_Planner = Callable[[Network, Past | None], Plan]
+_Planner = Callable[[Network, PermanentFacts | None], Plan]
 
 
 def list_unapplied_changes(
-    past: Past, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
+    past: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
 ) -> Iterator[Effect]:
     """Yield an effect for each change that would be lost. `effects` are those that other rules have found."""
     if any(effect.kind in ("found", "never") for effect in effects):
@@ -77,7 +78,7 @@ def list_unapplied_changes(
 
 
 def _compare_plans(
-    planner: _Planner, past: Past, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
+    planner: _Planner, past: PermanentFacts, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
 ) -> Iterator[Effect]:
     former_steps, steps = _plan_steps(planner, past, past.deployed), _plan_steps(planner, past, wanted)
     if former_steps is None or steps is None:
@@ -104,12 +105,12 @@ def _compare_plans(
                 yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
-def _plan_steps(planner: _Planner, past: Past, network: Network | None) -> Steps | None:
+def _plan_steps(planner: _Planner, past: PermanentFacts, network: Network | None) -> Steps | None:
     """The steps by id, or None for a network that cannot be planned."""
     if network is None or any(map(rules.is_refusal, rules.problems(network))):
         return None
     try:
-        return {step.id: step for step in planner(network, past.after(network)).steps}
+        return {step.id: step for step in planner(network, predict_facts(past, network)).steps}
     except BevelError:
         return None
 
@@ -139,7 +140,7 @@ def _reads_once(step: Step, change: ChangedField) -> bool:
     return isinstance(step, ReleaseStep) and not (change.key == _CA_ADMIN and step.is_closed)
 
 
-def _is_first_value(past: Past, wanted: Network, change: ChangedField) -> bool:
+def _is_first_value(past: PermanentFacts, wanted: Network, change: ChangedField) -> bool:
     """Whether a field returns to the value with which its nodes were created, which is the one that they have."""
     if change.is_entry or change.path[0] not in _LEDGER_SECTIONS:
         return False
@@ -153,14 +154,14 @@ def _is_first_value(past: Past, wanted: Network, change: ChangedField) -> bool:
 # ---------------------------------------------------------------- fields that the network's past overrules
 
 
-def _keep_closed(past: Past, wanted: Network, change: ChangedField) -> str | None:
+def _keep_closed(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     organization = wanted.organizations[int(change.path[1])]
     if change.after == "open" and past.is_closed(organization):
         return f"{organization.name} is closed, and cannot be opened"
     return None
 
 
-def _keep_ports(past: Past, wanted: Network, change: ChangedField) -> str | None:
+def _keep_ports(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if wanted.gateway.type == "none":
         return None
     ports = {node: port for node, port in grown_ports(wanted, past.ports).items() if node in past.ports}
@@ -174,13 +175,13 @@ def _keep_ports(past: Past, wanted: Network, change: ChangedField) -> str | None
     return f"running nodes keep the ports that their peers have stored: {listed}" if kept else None
 
 
-def _keep_token(past: Past, wanted: Network, change: ChangedField) -> str | None:
+def _keep_token(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
         return "the previous token stays valid until you delete its Secret and deploy again (docs/besu.md)"
     return None
 
 
-_OVERRULED: dict[str, Callable[[Past, Network, ChangedField], str | None]] = {
+_OVERRULED: dict[str, Callable[[PermanentFacts, Network, ChangedField], str | None]] = {
     "organizations.exposure": _keep_closed,
     "organizations.release_ports": _keep_ports,
     "gateway.p2p_ports": _keep_ports,

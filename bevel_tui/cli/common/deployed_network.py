@@ -91,8 +91,8 @@ def _describe_no_network(search: Search, name: str | None) -> NoNetworkError:
 
 def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
     """Check that the records say enough to change the network. `has_operator`: --as or -n is given. Raises BevelError."""
-    from bevel_tui.network.history import of_data
     from bevel_tui.operations.deploy.read_running_network import has_releases
+    from bevel_tui.plan.running.stored_records import read_facts
 
     network, found = deployed.network, deployed.found
     if not has_operator and found.has_several_operators():
@@ -103,7 +103,7 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
         )
     if found.state != "unrecorded":
         return
-    lacking = of_data(found.founding).joined.keys() - {organization.name for organization in network.organizations}
+    lacking = read_facts(found.founding).joined.keys() - {organization.name for organization in network.organizations}
     is_running = not lacking and asyncio.run(has_releases(network, kubeconfig))
     if lacking or is_running:
         raise BevelError(
@@ -129,13 +129,13 @@ def list_operated(found: FoundNetwork) -> set[str]:
 def describe_unfinished(deployed: DeployedNetwork) -> str:
     """A sentence if the deployment of the stored preset is not complete. It names the changes, which may be the cause."""
     from bevel_tui.network.changed_fields import list_changed_fields
-    from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY
+    from bevel_tui.plan.running.stored_records import find_completed_network, is_unfinished
 
     founding, network = deployed.found.founding, deployed.network
-    if founding.get(STAGE_KEY, "complete") == "complete":
+    if not is_unfinished(founding):
         return ""
     sentence = f"The deployment of the stored preset of {network.name} has not completed."
-    completed = parse_inventory(network.name, founding[COMPLETED_KEY]) if COMPLETED_KEY in founding else None
+    completed = find_completed_network(network.name, founding)
     if completed is None or completed.platform.type != network.platform.type:
         return sentence
     changes = [

@@ -85,7 +85,7 @@ def document(
     the fingerprints of the organizations, and `uids` the identities of the clusters.
     """
     facts = {fingerprints.KEY: keys, cluster_identities.KEY: uids}
-    created = {f"{CREATED}{name}": "true" for name in sorted(past.created or ())}
+    created = {f"{CREATED}{name}": "true" for name in sorted(past.created)}
     labels = {MANAGED_BY: US, PART_OF: network, **created}
     return {
         "apiVersion": "v1",

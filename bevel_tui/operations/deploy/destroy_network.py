@@ -117,8 +117,8 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
     name, proposal = run.plan.network_name, run.proposal
     try:
         has_founding = await access.client.get(recorded_state.ref(name)) is not None
-        if not has_founding and proposal.former_state is not None and not run.options.purge_data:
-            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_state, name))
+        if not has_founding and proposal.former_record is not None and not run.options.purge_data:
+            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_record, name))
         await delete_records(access, name, proposal.permit, last_inventory)
     except ApiError as error:
         raise cluster_error(access.client, error) from None

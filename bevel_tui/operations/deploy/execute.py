@@ -64,7 +64,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     if not is_changing and not are_facts_outdated(proposal, outdated_records):
         outdated_records = {}
     changing_clusters |= outdated_records.keys()
-    if record.state is not None and record.state.stage == "begun":  # its end is recorded everywhere
+    if record.state is not None and record.state.is_begun:  # its end is recorded everywhere
         changing_clusters |= ctx.clusters.keys()
     unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
     await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)

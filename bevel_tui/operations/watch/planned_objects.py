@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.network.history import Past, of_data, resolve_network
 from bevel_tui.network.membership import list_absent_members, list_memberships
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import predict_facts, resolve_network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
+from bevel_tui.plan.running.stored_records import read_facts
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, SnapshotStep, object_key
 from bevel_tui.records.steps import (
@@ -115,10 +117,10 @@ def rename_clusters(facts: NetworkFacts, names: Mapping[str, str], contexts: Map
     )
 
 
-def read_past(network: Network, founding: Mapping[str, str] | None) -> Past | None:
+def read_past(network: Network, founding: Mapping[str, str] | None) -> PermanentFacts | None:
     """Return the past from the recorded state. None if a newer version wrote it."""
     try:
-        return of_data(founding, network).after(network) if founding else None
+        return predict_facts(read_facts(founding, network), network) if founding else None
     except (ValueError, KeyError, TypeError, AttributeError, BevelError):
         return None
 

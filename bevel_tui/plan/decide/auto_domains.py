@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Container, Iterable
 from ipaddress import IPv4Address
 
-from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.gateway_service import find_gateway_service
 from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.reachability.gateway_addresses import (
     UNPUBLISHABLE_REMEDY,
     choose_addresses,
@@ -40,7 +40,7 @@ def find_undecided(plan: Plan) -> tuple[str, ...]:
 
 
 def decide_domains(
-    network: Network, plan: Plan, running: Running, past: Past | None, allowed: Container[str] = ()
+    network: Network, plan: Plan, running: Running, past: PermanentFacts | None, allowed: Container[str] = ()
 ) -> Network:
     """Return the Network with every domain that can be decided now; the same object if none can.
 

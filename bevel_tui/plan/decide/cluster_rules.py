@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
@@ -18,6 +17,7 @@ from bevel_tui.plan.running import cluster_identities, fingerprints, stored_reco
 from bevel_tui.plan.running.questions import FormerCluster
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import (
@@ -67,7 +67,9 @@ def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
     return False
 
 
-def list_renamed_clusters(network: Network, steps: Sequence[Step], past: Past, running: Running) -> list[Effect]:
+def list_renamed_clusters(
+    network: Network, steps: Sequence[Step], past: PermanentFacts, running: Running
+) -> list[Effect]:
     """Return the new clusters of the preset that have the identity, or the restored keys, of a dropped one."""
     former_names = {cluster.name for cluster in past.applied.clusters}
     dropped = former_names - {cluster.name for cluster in network.clusters}
@@ -91,7 +93,7 @@ def list_renamed_clusters(network: Network, steps: Sequence[Step], past: Past, r
     ]
 
 
-def require_former_clusters(proposal: Proposal, past: Past, removals: RemovalSteps) -> None:
+def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: RemovalSteps) -> None:
     """Check that the clusters are connected from which steps are removed, although the preset has dropped them.
 
     Raises BevelError.

@@ -84,11 +84,13 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
         proposal = choose_small_sizes(proposal)
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.taken()
-    new_state = Past.of(proposal.network, taken_ports)
+    new_record = Past.of(proposal.network, taken_ports)
     # the plan of a new network only changes if other networks use its ports, or if its platform plans from the past
-    is_changed = any(taken_ports.values()) or new_state.ledger is not None
-    plan = command.planner(proposal.network, new_state) if is_changed else proposal.plan
-    return replace(proposal, plan=plan, new_state=new_state, effects=tuple(list_access_effects(None, proposal.network)))
+    is_changed = any(taken_ports.values()) or new_record.ledger is not None
+    plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
+    return replace(
+        proposal, plan=plan, new_record=new_record, effects=tuple(list_access_effects(None, proposal.network))
+    )
 
 
 def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
@@ -97,7 +99,7 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     tried = _find_tried_network(running, past)
     recorded = replace(past, applied=tried or past.applied)
     recorded_steps = _plan_applied(command, recorded)
-    if recorded.stage == "begun":
+    if recorded.is_begun:
         past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
     former_steps = recorded_steps if tried is None else _plan_applied(command, past)
     if command.name == "deploy":
@@ -106,7 +108,7 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
         past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
     proposal = replace(
         proposal,
-        former_state=past,
+        former_record=past,
         former_steps=cluster_rules.exclude_clusters(former_steps, command.forgotten),
         losses=lost_keys.find_losses(proposal, past, former_steps) if command.name in {"deploy", "check"} else (),
         was_deployed=command.name == "deploy" and lost_keys.is_deployed(running, former_steps),
@@ -171,14 +173,14 @@ def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:
     network, taken_ports = proposal.network, proposal.shared.taken()
     if begins_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
         network = resolve_defaults(network, founding=network)
-        new_state = Past.of(network, taken_ports)
+        new_record = Past.of(network, taken_ports)
     else:
         rebuilt = {effect.name for effect in proposal.effects if effect.kind == "move"}
         rebuilt |= {loss.organization for loss in _list_replaced(proposal)}
-        new_state = past.after(network, taken_ports)
-        new_state = replace(new_state, created=(new_state.created or frozenset()) - rebuilt, leaving=past.leaving)
-    new_state = new_state.with_exposure(_list_closing(proposal), "closed")
-    return replace(proposal, network=network, new_state=new_state, plan=proposal.command.planner(network, new_state))
+        new_record = past.after(network, taken_ports)
+        new_record = replace(new_record, created=new_record.created - rebuilt, leaving=past.leaving)
+    new_record = new_record.with_exposure(_list_closing(proposal), "closed")
+    return replace(proposal, network=network, new_record=new_record, plan=proposal.command.planner(network, new_record))
 
 
 def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalSteps:

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from bevel_tui.network import membership
 from bevel_tui.network.change_rules import is_in_genesis
-from bevel_tui.network.history import Past
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
@@ -21,6 +21,7 @@ from bevel_tui.plan.running.past import has_genesis, list_newest_revisions
 from bevel_tui.plan.running.questions import ImportedBundles
 from bevel_tui.plan.running.running import Forbidden, Running, RunningNamespace, apply_to_each
 from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
@@ -48,7 +49,7 @@ _REPLACEABLE = frozenset({"member", "peer"})
 _EVERYTHING = "its releases and keys are"
 
 
-def find_losses(proposal: Proposal, past: Past, steps: Iterable[Step]) -> tuple[Effect, ...]:
+def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step]) -> tuple[Effect, ...]:
     """Return the losses of this operator's organizations. `steps` are those of the past's plan.
 
     An organization that the preset moves to another place is not included.
@@ -59,7 +60,7 @@ def find_losses(proposal: Proposal, past: Past, steps: Iterable[Step]) -> tuple[
     candidates = [
         organization
         for organization in proposal.own_organizations
-        if organization.name in {*(past.created or ()), *known_to_others}
+        if organization.name in {*past.created, *known_to_others}
         and former_places.get(organization.name) == (organization.cluster, namespace_of(network, organization))
     ]
     steps = _list_steps_with_keys(proposal, steps)
@@ -136,7 +137,7 @@ def _add_unknown_clusters(running: Running, losses: Iterable[Effect], recorded_u
     return effects
 
 
-def mark_listed(losses: Collection[Effect], past: Past, wanted: Network) -> list[Effect]:
+def mark_listed(losses: Collection[Effect], past: PermanentFacts, wanted: Network) -> list[Effect]:
     """Mark the lost organizations whose nodes the ledger lists by name, if the other nodes can admit new ones.
 
     `wanted` is the Network to deploy. A ledger with 3f + 1 nodes tolerates f failures. Nodes that have left the network count as failed.
@@ -170,7 +171,7 @@ def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
 
 
 def _examine_organization(
-    proposal: Proposal, past: Past, organization: Organization, steps: Sequence[Step]
+    proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return what the organization has lost."""
     name, in_vault = organization.name, proposal.network.vault is not None
@@ -188,7 +189,9 @@ def _examine_organization(
     return _list_lost_secrets(proposal, past, organization, steps)
 
 
-def _describe_loss(proposal: Proposal, past: Past, organization: Organization, subject: str, lack: str) -> Effect:
+def _describe_loss(
+    proposal: Proposal, past: PermanentFacts, organization: Organization, subject: str, lack: str
+) -> Effect:
     record, cluster = platform(proposal.network.platform.type), proposal.running.clusters[organization.cluster]
     name, rules, in_vault = organization.name, record.change_rules(), proposal.network.vault is not None
     consent = GENESIS if (_is_listed(past, name) or is_in_genesis(past, name)) and not in_vault else name
@@ -219,7 +222,7 @@ def _describe_loss(proposal: Proposal, past: Past, organization: Organization, s
 
 
 def _list_lost_secrets(
-    proposal: Proposal, past: Past, organization: Organization, steps: Sequence[Step]
+    proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return the single keys that an organization has lost, or one loss if all its keys would be created again."""
     name, namespace, is_listed = (
@@ -265,11 +268,11 @@ def _list_lost_secrets(
     return losses
 
 
-def _is_listed(past: Past, organization: str) -> bool:
+def _is_listed(past: PermanentFacts, organization: str) -> bool:
     return any(name == organization for name, _ in _find_listed_nodes(past.applied))
 
 
-def _is_name_taken(past: Past, organization: Organization) -> bool:
+def _is_name_taken(past: PermanentFacts, organization: Organization) -> bool:
     """Whether the ledger knows the organization's legal name, and refuses it with other keys."""
     former_subjects = {former.name: former.subject for former in past.applied.organizations}
     return (
@@ -278,14 +281,14 @@ def _is_name_taken(past: Past, organization: Organization) -> bool:
     )
 
 
-def _can_be_removed(past: Past, name: str) -> bool:
+def _can_be_removed(past: PermanentFacts, name: str) -> bool:
     """Whether the other organizations can take the certificates of this one out of the ledger."""
     rules = platform(past.founding.platform.type).change_rules()
     others = tuple(organization for organization in past.applied.organizations if organization.name != name)
     without = past.applied.model_copy(update={"organizations": others})
     if rules is None or not membership.keeps_quorum(past, without):
         return False
-    return rules.bound(past.after(without), name) is None
+    return rules.bound(predict_facts(past, without), name) is None
 
 
 def _recall_secrets(proposal: Proposal, organization: Organization) -> set[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.network.gateway_moves import is_gateway_move
-from bevel_tui.network.history import of_data
+from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.decide.shared_gateways import EDGE, Neighbour, OtherNetworks
 from bevel_tui.plan.running import stored_records
@@ -81,10 +81,10 @@ def _plan_neighbour(name: str, history: stored_records.StoredHistory, cluster: s
     is_stopped = not history.inventory
     try:
         other_network = stored_records.recall_network(name, [history])
-        past = of_data(history.founding, other_network) if history.founding else None
+        past = stored_records.read_facts(history.founding, other_network) if history.founding else None
         planned = list(planner(other_network, past).steps)
         if past is not None and is_gateway_move(past.deployed, other_network):  # it needs both gateways meanwhile
-            former_steps = planner(past.deployed, past.after(past.deployed)).steps
+            former_steps = planner(past.deployed, predict_facts(past, past.deployed)).steps
             planned = [*(step for step in former_steps if step.organization is None), *planned]
     except stored_records.UNREADABLE:
         return Neighbour(name, readable=False, is_stopped=is_stopped)

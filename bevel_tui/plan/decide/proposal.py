@@ -18,6 +18,7 @@ from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
@@ -30,7 +31,7 @@ from bevel_tui.records.steps import (
 )
 
 #: creates the plan of a network with its past
-Planner = Callable[[Network, Past | None], Plan]
+Planner = Callable[[Network, PermanentFacts | None], Plan]
 #: ``read`` only wants the plan of what runs. ``operate`` is for other commands that change clusters, such as a backup: they
 #: must be the recorded ones. ``check`` also reports each state that would block a deployment
 CommandName = Literal["deploy", "destroy", "check", "operate", "read"]
@@ -40,7 +41,7 @@ def remember_plans() -> Planner:
     """Return a planner that builds each plan once. A command decides several times, mostly with the same plans."""
     known: list[tuple[object, Plan]] = []
 
-    def plan_network(network: Network, past: Past | None) -> Plan:
+    def plan_network(network: Network, past: PermanentFacts | None) -> Plan:
         key = (network, past, past and past.leaving)
         plan = next((plan for known_key, plan in known if known_key == key), None)
         if plan is None:
@@ -82,9 +83,9 @@ class Proposal:
     plan: Plan
     #: the other networks in these clusters
     shared: OtherNetworks = field(default_factory=OtherNetworks)
-    #: the permanent facts before the command (None for a new network), and those that the plan was made with
-    former_state: Past | None = None
-    new_state: Past | None = None
+    #: the founding record before the command (None for a new network), and the one to store. Rules read `former_state`
+    former_record: Past | None = None
+    new_record: Past | None = None
     #: the steps of the last deployment
     former_steps: tuple[Step, ...] = ()
     #: those that only an incomplete deployment of another preset has
@@ -115,6 +116,11 @@ class Proposal:
     #: what each step does, by its id. Only a deployment has these, after `decide_steps`
     decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
     returning: ReturningNodes = field(default_factory=ReturningNodes)
+
+    @property
+    def former_state(self) -> PermanentFacts | None:
+        """The permanent facts before the command. None for a new network."""
+        return self.former_record
 
     @property
     def own_organizations(self) -> list[Organization]:

@@ -13,7 +13,7 @@ from bevel_tui.network.membership import list_membership_effects
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Question, Running
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 
 
@@ -26,7 +26,9 @@ class LedgerMembers(Question[Mapping[str, str] | None]):
     plan: Plan = field(compare=False, repr=False)
 
 
-def find_listed_members(running: Running, past: Past, wanted: Network, former_plan: Plan) -> Mapping[str, str] | None:
+def find_listed_members(
+    running: Running, past: PermanentFacts, wanted: Network, former_plan: Plan
+) -> Mapping[str, str] | None:
     """The answer to `LedgerMembers`. It is only asked for a change that concerns a member."""
     if "member_reader" not in platform(past.founding.platform.type).modules or not list_membership_effects(
         past, wanted

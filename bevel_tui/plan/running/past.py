@@ -11,14 +11,14 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from bevel_tui.network.defaults import assume_running, resolve_defaults
-from bevel_tui.network.history import Past, of_data
+from bevel_tui.network.history import Past, Stage, of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.questions import ImportedBundles, ReleaseValues
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.permanent_facts import Installed, Stage
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -57,7 +57,7 @@ def recall_past(network: Network, running: Running) -> Past | None:
         except stored_records.UNREADABLE as error:
             raise stored_records.describe_unreadable(network.name, error) from None
     elif applied is not None:
-        past = presume_exposure(replace(Past.of(applied), created=None), running)
+        past = presume_exposure(replace(Past.of(applied), has_created=False), running)
     else:
         bundled = running.answer(ImportedBundles(network.name)).founding
         past = read_bundled_past(bundled, network) or _presume_adopted(network, running)
@@ -65,19 +65,19 @@ def recall_past(network: Network, running: Running) -> Past | None:
         return None
     if applied is None:
         past = stored_records.add_joined(past, network)
-    created = past.created if past.created is not None else _presume_created(past, running, applied)
+    created = past.created if past.has_created else _presume_created(past, running, applied)
     is_founded = founder(past.founding).name in created or has_genesis(past.founding, running)
-    return replace(past, created=created) if is_founded else None
+    return replace(past, created=created, has_created=True) if is_founded else None
 
 
-def resolve_recorded(network: Network, past: Past | None, running: Running) -> Network:
+def resolve_recorded(network: Network, past: PermanentFacts | None, running: Running) -> Network:
     """Return the network with the defaults of its past, or of a first deployment that did not reach the genesis."""
     if past is not None:
         return resolve_defaults(network, past.deployed, past.founding)
     return resolve_defaults(network, stored_records.find_applied_network(network.name, running.records.values()))
 
 
-def list_other_pasts(running: Running, cluster: str) -> list[Past]:
+def list_other_pasts(running: Running, cluster: str) -> list[PermanentFacts]:
     """Return the other networks that have a founding record in a cluster, also after `destroy`."""
     pasts = []
     for name, stored in stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME)).items():
@@ -213,10 +213,12 @@ def read_bundled_past(memory: Mapping[str, str], network: Network) -> Past | Non
         )
     own_organizations = {organization.name for organization in network.organizations if organization.managed}
     organizations = tuple(o.model_copy(update={"managed": o.name in own_organizations}) for o in founding.organizations)
-    created = (past.created or frozenset()) - own_organizations  # only their clusters know whether these have keys
+    created = past.created - own_organizations  # only their clusters know whether these have keys
     # the operator has no records of its own yet, so its organizations are new, whatever version the founder runs
     past = past.with_exposure({o.name for o in network.organizations if o.managed and o.is_closed}, "closed")
-    return replace(past, founding=founding.model_copy(update={"organizations": organizations}), created=created)
+    return replace(
+        past, founding=founding.model_copy(update={"organizations": organizations}), created=created, has_created=True
+    )
 
 
 def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stage = "settled") -> Past:
@@ -228,7 +230,7 @@ def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stag
     installed = {step.organization for step, state in zip(own_steps, states, strict=True) if state.progress != "absent"}
     # the releases of an organization that had its keys were removed or lost, and no longer tell what they did
     vanished = {
-        o.name for o in past.applied.organizations if past.created is None or o.name in past.created
+        o.name for o in past.applied.organizations if not past.has_created or o.name in past.created
     } - installed
     return past.settle(
         {

@@ -12,10 +12,11 @@ import functools
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.network.history import Past, of_data
+from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running import cluster_identities, fingerprints
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
 from bevel_tui.records.network_record import founding_name
@@ -245,6 +246,21 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
 def parse_inventory(name: str, text: str) -> Network:
     """Return the preset in an inventory. Raises BevelError."""
     return parse_stored(text, source=f"the inventory of {name}")
+
+
+def read_facts(founding: Mapping[str, str], applied: Network | None = None) -> PermanentFacts:
+    """Return the facts in a founding record, for a reader that writes none. Raises one of `UNREADABLE`."""
+    return of_data(founding, applied)
+
+
+def is_unfinished(founding: Mapping[str, str]) -> bool:
+    """Whether a founding record says that the last deployment has not completed. Those of earlier versions never do."""
+    return founding.get(STAGE_KEY, "complete") != "complete"
+
+
+def find_completed_network(name: str, founding: Mapping[str, str]) -> Network | None:
+    """Return the preset of the last complete deployment while a later one is unfinished. Raises BevelError."""
+    return parse_inventory(name, founding[COMPLETED_KEY]) if COMPLETED_KEY in founding else None
 
 
 def parse_founding(founding: Mapping[str, str], name: str = "", inventory: Mapping[str, str] | None = None) -> Past:

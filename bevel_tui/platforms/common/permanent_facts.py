@@ -1,7 +1,7 @@
 """Permanent facts of a running network, which the planners and rules of its platform need.
 
-A run stores what it plans before its first step, because that may have begun when the run is killed. Such a past is not
-yet a fact: `History.settle` corrects it by what the clusters show.
+Planners and rules get only this value. How it is stored, and whether a record still has to be settled, is the matter of
+`network.history`, which they must not import.
 """
 
 from __future__ import annotations
@@ -17,10 +17,6 @@ from bevel_tui.records.network import Cluster, Network, Organization
 #: cannot be seen, so their effect is unknown
 Progress = Literal["absent", "begun", "done"]
 
-#: ``complete``: every step of `Past.applied` has succeeded. ``settled``: some have not, and `Past.ledger` says what
-#: happened. ``begun``: `Past.ledger` is what a run has planned
-Stage = Literal["begun", "settled", "complete"]
-
 
 @dataclass(frozen=True, slots=True)
 class Installed:
@@ -32,13 +28,13 @@ class Installed:
 
 
 @dataclass(frozen=True, slots=True)
-class Past:
+class PermanentFacts:
     """`applied` is the Network that the last deployment asked for, `founding` the Network that created the ledger.
 
     `joined` are the organizations as they were when they joined. `ports` are the assigned p2p ports by (cluster,
     namespace, release). Only the platform's module `history` reads `ledger`. `created` names the organizations that had
-    their keys while a genesis existed; None if an earlier version stored the past. `completed` is the Network of the
-    last complete deployment, while a later one is incomplete.
+    their keys while a genesis existed. `is_complete` tells whether every step of `applied` has succeeded. If not,
+    `completed` is the Network of the last deployment for which that was so.
     """
 
     applied: Network
@@ -46,8 +42,8 @@ class Past:
     joined: Mapping[str, Organization] = field(default_factory=dict)
     ports: PortMap = field(default_factory=dict)
     ledger: Any = None
-    created: frozenset[str] | None = frozenset()
-    stage: Stage = "complete"
+    created: frozenset[str] = frozenset()
+    is_complete: bool = True
     completed: Network | None = None
     #: organizations that leave in this run and sign their own removal, each with its cluster; not stored
     leaving: tuple[tuple[Organization, Cluster], ...] = field(default=(), compare=False)
@@ -57,6 +53,22 @@ class Past:
         """The last Network that is known to have run completely. Without one, the one that was asked for."""
         return self.completed or self.applied
 
+    @property
+    def stage(self) -> str:
+        """Use `is_complete`."""
+        return "complete" if self.is_complete else "settled"
+
+    def is_closed(self, organization: Organization) -> bool:
+        """Whether the next deployment plans an organization as closed. One that runs keeps its exposure unless the preset closes it.
+
+        The record of a closed organization has a field that earlier versions do not know. So they refuse the network,
+        which they would open again.
+        """
+        joined = self.joined.get(organization.name)
+        if joined is None or organization.exposure == "closed":
+            return organization.is_closed
+        return joined.exposure == "closed"
+
     def add_leaving(self, network: Network) -> Network:
         """The network together with the organizations that still sign in this run."""
         if not self.leaving:
@@ -64,3 +76,6 @@ class Past:
         clusters = {cluster.name: cluster for _, cluster in self.leaving} | {one.name: one for one in network.clusters}
         organizations = (*network.organizations, *(organization for organization, _ in self.leaving))
         return network.model_copy(update={"organizations": organizations, "clusters": tuple(clusters.values())})
+
+
+Past = PermanentFacts

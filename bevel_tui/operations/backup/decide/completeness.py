@@ -6,10 +6,11 @@ import contextlib
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from bevel_tui.network.history import of_data, resolve_network
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.operations.backup.encrypted_backup_file import Backup
 from bevel_tui.plan.build import build
+from bevel_tui.plan.running.stored_records import read_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
@@ -69,7 +70,7 @@ def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
     for obj in backup.objects:
         if obj["kind"] == "ConfigMap" and get_name(obj) == founding_name(backup.network):
             with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):
-                return resolve_network(network, of_data(obj.get("data") or {}))
+                return resolve_network(network, read_facts(obj.get("data") or {}))
     return network
 
 

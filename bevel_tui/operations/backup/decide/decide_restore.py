@@ -10,7 +10,6 @@ import contextlib
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
-from bevel_tui.network.history import of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
@@ -177,7 +176,7 @@ def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
     """The other organizations in the cluster whose keys are not those that the backup has recorded."""
     saved = _read_saved_records(backup).founding
     try:
-        past = of_data(saved)
+        past = stored_records.read_facts(saved)
     except stored_records.UNREADABLE:  # no record, or one of a newer version
         return
     for name, keys in fingerprints.read_recorded(saved).items():

@@ -45,7 +45,7 @@ def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> 
 
     An organization that may get new keys has no fingerprint until the run has ended, so that the next run can continue.
     """
-    former, state = proposal.former_state, proposal.new_state
+    former, state = proposal.former_record, proposal.new_record
     if state is None:
         return FoundingRecord(None)
     if not is_changing:
@@ -56,7 +56,7 @@ def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> 
     keys = {
         name: each for name, each in _take_fingerprints(proposal, state, running).items() if name not in changing_names
     }
-    if former is not None and former.stage == "complete":
+    if former is not None and former.is_complete:
         is_same = former.applied.model_dump() == state.applied.model_dump() and to_data(former) == to_data(state)
         if is_same or not is_changing:  # the run only repairs or checks a complete deployment
             return FoundingRecord(state, keys)
@@ -68,7 +68,7 @@ def end_record(proposal: Proposal, begun: FoundingRecord, running: Running, *, i
     if begun.state is None:
         return begun
     state = _add_created(proposal, begun.state, running)
-    if state.stage != "complete":
+    if not state.is_complete:
         with contextlib.suppress(BevelError):  # the next run settles it
             settled = settle_past(state, proposal.plan.steps, running, "complete" if is_complete else "settled")
             # Jobs may still finish, and other operators need the plan of what remains
@@ -102,7 +102,7 @@ async def write_after_changes(run: Run, begun: FoundingRecord, *, is_complete: b
 
 async def settle_before_removal(run: Run) -> None:
     """Store what the pods and releases show, because `destroy` removes them and keeps the data. Raises BevelError."""
-    past, records = run.proposal.former_state, run.proposal.running.records
+    past, records = run.proposal.former_record, run.proposal.running.records
     await volumes.mark_after_changes(run, (*run.proposal.former_steps, *run.plan.steps), is_stopping=True)
     if past is None or past.stage != "settled":
         return
@@ -115,7 +115,7 @@ async def settle_before_removal(run: Run) -> None:
 
 def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
     """Add the organizations that have their keys now. Without a genesis, keys can still be created anew, so none is added."""
-    created = state.created or frozenset()
+    created = state.created
     unknown = [organization for organization in proposal.own_organizations if organization.name not in created]
     if unknown and has_genesis(state.founding, running):
         now = replace(proposal, running=running)
@@ -126,7 +126,7 @@ def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
 
 def _take_fingerprints(proposal: Proposal, state: Past, running: Running) -> dict[str, fingerprints.Fingerprint]:
     """Return the fingerprints of the organizations with keys. Those of other operators stay as recorded."""
-    created, now = state.created or frozenset(), replace(proposal, running=running)
+    created, now = state.created, replace(proposal, running=running)
     own = [organization for organization in proposal.own_organizations if organization.name in created]
     known = stored_records.recall_fingerprints(proposal.running.records)
     known.update(

@@ -1,0 +1,102 @@
+"""What follows from the permanent facts of a running network for a changed Network, so that existing nodes are not affected.
+
+A plan is a function of the Network, but some results are permanent: validators in a genesis, organizations in a
+channel's genesis block, the p2p port in an enode.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import TypeVar
+
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.platforms.common.naming import PortMap
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.shared_names import given_ports
+from bevel_tui.platforms.names_and_ports import nodes, p2p_range
+from bevel_tui.platforms.registry import platform
+
+TakenPorts = Mapping[str, Iterable[int]]
+Facts = TypeVar("Facts", bound=PermanentFacts)
+
+
+def predict_facts(past: Facts, network: Network, taken: TakenPorts | None = None) -> Facts:
+    """The facts after a complete deployment of `network`. `taken` as in `grown_ports`."""
+    network = resolve_defaults(network, past.deployed, past.founding)
+    history = platform(network.platform.type).history()
+    return replace(
+        past,
+        applied=network,
+        joined={organization.name: _as_joined(past, organization) for organization in network.organizations},
+        ports=grown_ports(network, past.ports, taken),
+        ledger=history.after(past, network) if history else None,
+        created=past.created & {organization.name for organization in network.organizations},
+        is_complete=True,
+        completed=None,
+        leaving=(),
+    )
+
+
+def _as_joined(past: PermanentFacts, organization: Organization) -> Organization:
+    """The organization as it was when it joined. If it has moved since, its nodes joined anew in the new place."""
+    joined = past.joined.get(organization.name, organization)
+    is_moved = (joined.cluster, joined.namespace) != (organization.cluster, organization.namespace)
+    as_joined = organization if is_moved else joined
+    is_closed = organization.is_closed if is_moved else past.is_closed(organization)
+    return as_joined.model_copy(update={"exposure": "closed" if is_closed else None})
+
+
+def resolve_network(network: Network, past: PermanentFacts | None) -> Network:
+    """The network as the planners need it: with the defaults and the exposure that follow from its past, if it has one."""
+    if past is None:
+        return resolve_defaults(network)
+    return resolve_exposure(resolve_defaults(network, past.deployed, past.founding), past)
+
+
+def resolve_exposure(network: Network, past: PermanentFacts) -> Network:
+    """The network in which `Organization.is_closed` tells what the past says. `network` itself if that is so already."""
+    if all(organization.is_closed == past.is_closed(organization) for organization in network.organizations):
+        return network
+    organizations = tuple(
+        organization.model_copy(update={"exposure": "closed" if past.is_closed(organization) else "open"})
+        for organization in network.organizations
+    )
+    return network.model_copy(update={"organizations": organizations})
+
+
+def grown_ports(
+    network: Network, known: Mapping[tuple[str, str, str], int] | None = None, taken: TakenPorts | None = None
+) -> PortMap:
+    """The p2p port of every node whose peers store it: its present port, or else the lowest free one of its gateway.
+
+    Empty on platforms whose nodes discover changed ports. `taken` are ports of other networks at the same gateway, by
+    cluster. As in `names_and_ports.p2p_ports`, ports continue past the end of a range that is too short.
+    """
+    record = platform(network.platform.type)
+    if not record.keeps_ports:
+        return {}
+    port_nodes = [
+        (organization.cluster, namespace_of(network, organization), release.name)
+        for organization, release in nodes(network)
+        if release.chart in record.ports_per_chart
+    ]
+    remembered = {**given_ports(network), **(known or {})}
+    ports = {node: remembered[node] for node in port_nodes if node in remembered}
+    used: dict[str, set[int]] = {cluster: set(numbers) for cluster, numbers in (taken or {}).items()}
+    # a node that leaves keeps its route until the new ones run
+    for (cluster, _, _), port in {**(known or {}), **ports}.items():
+        used.setdefault(cluster, set()).add(port)
+    low = p2p_range(network).start
+    for node in port_nodes:
+        if node in ports:
+            continue
+        cluster_ports = used.setdefault(node[0], set())
+        port = low
+        while port in cluster_ports:
+            port += 1
+        cluster_ports.add(port)
+        ports[node] = port
+    return {node: ports[node] for node in port_nodes}
