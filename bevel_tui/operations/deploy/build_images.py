@@ -14,23 +14,23 @@ import shutil
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
-from bevel_tui.clusters.connect_clusters import cluster_error
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.child_process import run_child
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context, list_local_networks
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.stated_variables import read_stated_variables
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import get_labels
+from bevel_tui.records.objects import get_labels, get_pod_spec
 from bevel_tui.records.preset_problem import printable
 
 BUILDERS = ("docker", "podman", "buildah")
@@ -54,7 +54,7 @@ def read_versions(network: Network) -> Network:
     return network if sources is None else sources.read_versions(network)
 
 
-async def build_images(run: Run) -> None:
+async def build_images(run: Run, running: Running) -> None:
     """Build and push each image that no cluster runs yet. Raises BevelError."""
     sources = platform(run.network.platform.type).sources()
     environment = environment_without_secrets(run.plan.steps)
@@ -65,11 +65,11 @@ async def build_images(run: Run) -> None:
                 f"The sandbox neither builds nor runs your code. It only simulates the deployment of {build.subject}."
             )
             run.emit(Notice(text=text, code=CODE_NOT_RUN))
-        elif not await _is_running(build, run.clusters):
+        elif not await evaluate(partial(_is_running, build), running, run.clusters):
             # the local registry has no TLS, and a program named docker may be podman
             local = find_by_context(clusters[0].context)
             builder = local.engine if local else await choose_builder(build, environment)
-            architecture = await _find_architecture(clusters)
+            architecture = await evaluate(partial(_find_architecture, build), running, run.clusters)
             run.emit(Notice(text=f"Building {build.subject} for {architecture} with {builder}: {build.image}"))
             await build_and_push(build, builder, architecture, environment, lambda text: run.emit(Notice(text=text)))
             run.emit(Notice(text=f"Pushed {build.image}"))
@@ -79,33 +79,22 @@ async def build_images(run: Run) -> None:
                 await try_image(build, builder, environment)
 
 
-async def _is_running(build: ImageBuild, clusters: Mapping[str, ConnectedCluster]) -> bool:
+def _is_running(build: ImageBuild, running: Running) -> bool:
     """Whether a ready Deployment proves that the registry has the image."""
     for name, ref in build.deployments:
-        try:
-            deployment = await clusters[name].client.get(ref)
-        except ApiError as error:
-            raise cluster_error(clusters[name].client, error) from None
+        deployment = running.get(name, ref)
         if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
             continue
-        if any(
-            container.get("image", "").endswith(build.image)
-            for container in deployment["spec"]["template"]["spec"]["containers"]
-        ):
+        if any(each.get("image", "").endswith(build.image) for each in get_pod_spec(deployment)["containers"]):
             return True
     return False
 
 
-async def _find_architecture(clusters: Sequence[ConnectedCluster]) -> str:
+def _find_architecture(build: ImageBuild, running: Running) -> str:
     """Return the architecture of most nodes. It is amd64 for users who may not list nodes."""
-    counts = Counter[str]()
-    for access in clusters:
-        try:
-            nodes = await access.client.list("v1", "Node", None)
-        except ApiError:
-            continue
-        counts.update(get_labels(node).get("kubernetes.io/arch", "amd64") for node in nodes)
-    return counts.most_common(1)[0][0] if counts else "amd64"
+    nodes = [node for name in dict(build.deployments) for node in running.list_if_allowed(name, "v1", "Node")]
+    counts = Counter(get_labels(node).get("kubernetes.io/arch", "amd64") for node in nodes)
+    return str(counts.most_common(1)[0][0]) if counts else "amd64"
 
 
 async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> str:

@@ -34,7 +34,7 @@ async def deploy_network(run: Run) -> bool:
     proposal = await run.cancel.unless_stopped(_observe_and_decide(run))
     if proposal is None:
         return False
-    await run.cancel.unless_stopped(build_images(run))
+    await run.cancel.unless_stopped(build_images(run, proposal.running))
     if run.cancel.stopping.is_set():
         return False
     if find_undecided(proposal.plan):

@@ -116,7 +116,7 @@ def _list_emptied_clusters(proposal: Proposal) -> list[str]:
 async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
     name, proposal = run.plan.network_name, run.proposal
     try:
-        has_founding = await access.client.get(recorded_state.ref(name)) is not None
+        has_founding = bool((await recorded_state.read_history(access.client, name)).founding)
         if not has_founding and proposal.former_record is not None and not run.options.purge_data:
             await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_record, name))
         await delete_records(access, name, proposal.permit, last_inventory)

@@ -6,14 +6,16 @@ with its final names (`decide`).
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gather import gather_all
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.survey.providers import describe_missing_balancer
 from bevel_tui.network.save import dump_record
@@ -25,6 +27,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, s
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import AddressStep, Step
@@ -56,7 +59,9 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     changing_clusters = {ctx.progress.steps[name].cluster for name, d in ctx.decisions.items() if may_change(d)}
     async with hold_leases(run, changing_clusters):
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
-        await gather_all(_advise_load_balancer(ctx, ctx.clusters[name]) for name in sorted(changing_clusters))
+        advise = partial(_advise_load_balancers, sorted(changing_clusters))
+        for notice in await evaluate(advise, proposal.running, run.clusters):
+            run.emit(notice)
         await execute_plan(run, ctx, steps)
     if run.cancel.stopping.is_set():
         skip_rest(run, Result("cancelled", "stopped"))
@@ -105,15 +110,17 @@ def _select_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[S
     return tuple(step for step in steps if step.id in selected)
 
 
-async def _advise_load_balancer(ctx: RunContext, access: ConnectedCluster) -> None:
-    """Notify the user if gateways only get an address from a program that such a cluster does not contain."""
-    if access.simulation is not None:
-        return
-    with suppress(ApiError):  # users of one namespace may not list nodes
-        advice = describe_missing_balancer(await access.client.list("v1", "Node"))
-        if advice is not None:
-            text = f"The deployment waits for the gateway's address. If the gateway has no address yet: {advice}."
-            ctx.emit(Notice(cluster=access.name, text=text))
+def _advise_load_balancers(clusters: Iterable[str], running: Running) -> list[Notice]:
+    """Return a notice for each cluster that lacks the program that gives its gateways an address."""
+    notices = []
+    for name in clusters:
+        if running.clusters[name].is_simulated:
+            continue
+        with suppress(Forbidden, NoAnswer):  # users of one namespace may not list nodes
+            if advice := describe_missing_balancer(running.list(name, "v1", "Node")):
+                text = f"The deployment waits for the gateway's address. If the gateway has no address yet: {advice}."
+                notices.append(Notice(cluster=name, text=text))
+    return notices
 
 
 async def _record_network(run: Run, access: ConnectedCluster) -> None:

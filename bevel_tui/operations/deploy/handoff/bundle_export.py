@@ -29,6 +29,7 @@ from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reach
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, facts_of, owed_steps, owners_of
+from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -182,7 +183,12 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
     return receiver_names
 
 
-def _is_ready(cluster: ClusterView, step: ReleaseStep) -> bool:
+def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | SecretStep | KeysStep) -> bool:
+    if isinstance(step, NamespaceStep):
+        return running.namespace(name, step.namespace).manifest is not None
+    if not isinstance(step, ReleaseStep):
+        return running.get(name, ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
+    cluster = ClusterView(running, name)
     records = cluster.records(str(step.namespace), step.release)
     return bool(records) and records[-1].status == "deployed" and inspect_objects(cluster, step) == ("", True)
 
@@ -225,12 +231,8 @@ class _ClusterReader:
         """Whether an own step is done, so that other operators can rely on it. Raises BevelError, ApiError."""
         client = self.clusters[step.cluster].client
         match step:
-            case ReleaseStep():
-                return await evaluate_in(client, lambda now: _is_ready(ClusterView(now, client.context), step))
-            case NamespaceStep():
-                return await client.get(ObjectRef("v1", "Namespace", str(step.namespace))) is not None
-            case SecretStep() | KeysStep():
-                return await client.get(ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
+            case ReleaseStep() | NamespaceStep() | SecretStep() | KeysStep():
+                return await evaluate_in(client, lambda now: _is_ready(now, client.context, step))
             case AddressStep():
                 return bool(await self._read_addresses(step))
             case DnsStep():
