@@ -185,7 +185,7 @@ class Inbox:
         """Read the content of all clusters. Raises ApiError."""
         self.received = await read(self._clients, self._network)
 
-    async def look(self, stamps: tuple[int, ...], *, anyway: bool) -> None:
+    async def refresh(self, stamps: tuple[int, ...], *, anyway: bool) -> None:
         """Read the content again if it may have changed since the last time. Raises ApiError."""
         async with self._lock:
             if anyway or stamps != self._seen:

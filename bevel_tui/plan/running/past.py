@@ -79,7 +79,7 @@ def resolve_recorded(network: Network, past: PermanentFacts | None, running: Run
 
 def list_other_pasts(running: Running, cluster: str) -> list[PermanentFacts]:
     """Return the other networks that have a founding record in a cluster, also after `destroy`."""
-    pasts = []
+    pasts: list[PermanentFacts] = []
     for name, stored in stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME)).items():
         if name != running.network and stored.founding:
             with contextlib.suppress(*stored_records.UNREADABLE):

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import asyncio
 
+from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
 from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
+from bevel_tui.operations.deploy.decide.lost_objects import find_derived_objects
 from bevel_tui.operations.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
 from bevel_tui.operations.deploy.losses import mounted_objects
-from bevel_tui.operations.deploy.losses.derived_objects import create_derived_objects
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.running.questions import NewestBlocks
 from bevel_tui.records.errors import Code
-from bevel_tui.records.events import StepWaiting
+from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -29,7 +30,7 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     """
     if ctx.decisions[step.id].action == "none":
         await mounted_objects.create_deleted(ctx, step)
-    await create_derived_objects(ctx, step)
+    await _create_derived_objects(ctx, step)
     returning = ctx.proposal.returning
     if returning.forgetful is not None:
         ended = await reset_raft_leader.restart_other_nodes(ctx, returning.forgetful, step)
@@ -62,6 +63,15 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
             return _no_blocks_result(ctx, late)
         if await ctx.cancel.pause(_AGAIN):
             return Result("cancelled", "stopped while other validators were downloading the ledger")
+
+
+async def _create_derived_objects(ctx: RunContext, step: ReleaseStep) -> None:
+    """Create the missing objects of a release that the platform can derive. Raises ApiError."""
+    for derived in await ctx.evaluate(lambda now: find_derived_objects(now.running, ctx.network.platform.type, step)):
+        if await create_missing(ctx.access(step).client, derived.manifest()):
+            name = f"{derived.ref.kind} {derived.ref.namespace}/{derived.ref.name}"
+            text = f"{name} was deleted. bevel-tui is recreating it from {derived.source}."
+            ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
 
 
 def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:

@@ -44,7 +44,7 @@ async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[Receive
     anyway = True
     while not ctx.cancel.stopping.is_set():
         stamps = tuple(object_cache.stamp for object_cache in object_caches)
-        await ctx.tools.inbox.look(stamps, anyway=anyway)
+        await ctx.tools.inbox.refresh(stamps, anyway=anyway)
         if there(ctx.tools.inbox.received):
             return True
         if not reported:
