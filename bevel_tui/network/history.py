@@ -13,7 +13,7 @@ from typing import Literal
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.permanent_facts import TakenPorts, predict_facts, resolve_exposure, resolve_network  # noqa: F401
+from bevel_tui.network.permanent_facts import TakenPorts, predict_facts
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.registry import platform

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from bevel_tui.network.stop_rule import join_names
 from bevel_tui.platforms.common.membership import Member, Membership, list_nodes, list_nodes_with_keys
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
@@ -19,7 +19,7 @@ from bevel_tui.records.network import Network
 KEYS = "keys/"
 
 
-def list_memberships(past: Past, wanted: Network | None = None) -> list[Membership]:
+def list_memberships(past: PermanentFacts, wanted: Network | None = None) -> list[Membership]:
     """The lists that the ledger has on its way to `wanted`. Without `wanted`, those that it has now."""
     return list(platform(past.founding.platform.type).list_memberships(past, wanted or past.applied))
 
@@ -31,7 +31,7 @@ def list_absent_members(membership: Membership, network: Network, replaced: Coll
 
 
 def list_membership_effects(
-    past: Past, wanted: Network, replaced: Collection[str] = (), listed: Mapping[str, str] | None = None
+    past: PermanentFacts, wanted: Network, replaced: Collection[str] = (), listed: Mapping[str, str] | None = None
 ) -> list[Effect]:
     """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys.
 
@@ -95,7 +95,7 @@ def _judge_return(membership: Membership, returning: list[Member]) -> Iterator[E
         )
 
 
-def keeps_quorum(past: Past, wanted: Network) -> bool:
+def keeps_quorum(past: PermanentFacts, wanted: Network) -> bool:
     """Whether every list of the ledger keeps its quorum on the way to `wanted`."""
     memberships = list_memberships(past, wanted)
     return all(len(one.members) - len(list_absent_members(one, wanted)) >= one.needed for one in memberships)

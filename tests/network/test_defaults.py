@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network.defaults import assume_running, resolve_defaults
-from bevel_tui.network.history import Past, of_data, resolve_network, to_data
+from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.load import parse, parse_stored
+from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump, dump_record
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep

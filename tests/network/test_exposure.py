@@ -5,8 +5,9 @@ import json
 import pytest
 from pydantic import ValidationError
 
-from bevel_tui.network.history import Past, of_data, resolve_exposure, to_data
+from bevel_tui.network.history import Past, of_data, to_data
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import resolve_exposure
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ReleaseStep

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
@@ -22,7 +22,7 @@ from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """The effects for all Ethereum ledgers, and those of Besu's own settings."""
     yield from change_rules.list_effects(past, wanted)
     yield from list_rule_effects(past, wanted)
@@ -35,12 +35,12 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
         yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
 
 
-def bound(past: Past, organization: str) -> str | None:
+def bound(past: PermanentFacts, organization: str) -> str | None:
     """An organization with validators cannot move, because its nodes would be removed before the new ones are voted in."""
     return f"{organization} has validators: {VOTE_OUT_FIRST}" if organization in count_voting(past) else None
 
 
-def _find_allowlist_change(past: Past, wanted: Network) -> Iterator[Effect]:
+def _find_allowlist_change(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     had_list = any(read_settings(network).node_allowlist for network in (past.deployed, past.applied))
     if had_list and not read_settings(wanted).node_allowlist:
         sentence = "the allowlist is turned off: every node that reaches a gateway can connect and read the ledger"
@@ -59,7 +59,7 @@ def _describe_accounts(besu: Besu) -> str:
     return ", ".join(sorted(f"{one.address.lower()} with {one.ether} ether" for one in besu.accounts)) or "none"
 
 
-def _find_stopped_leavers(past: Past) -> Iterator[Effect]:
+def _find_stopped_leavers(past: PermanentFacts) -> Iterator[Effect]:
     if names := ", ".join(read_history(past).stopped_leavers):
         sentence = (
             f"the ledger cannot vote out validators that are not running, and would count them as failed permanently: {names}. "
@@ -68,7 +68,7 @@ def _find_stopped_leavers(past: Past) -> Iterator[Effect]:
         yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
 
 
-def _find_version_obstacle(past: Past, wanted: Network) -> str | None:
+def _find_version_obstacle(past: PermanentFacts, wanted: Network) -> str | None:
     """The reason why the running nodes cannot change to a version, or None."""
     # nodes that never started have no data
     started = [read_version(network) for network in (past.founding, past.deployed) if find_refusal(network) is None]

@@ -17,7 +17,7 @@ from bevel_tui.platforms.besu.founding import can_found_together
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.permanent_facts import Installed, Past
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import history
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
@@ -52,18 +52,18 @@ class BesuHistory(MostValidators):
     stopped_leavers: tuple[str, ...] = field(default=(), compare=False)
 
 
-def read_history(past: Past | None) -> BesuHistory:
+def read_history(past: PermanentFacts | None) -> BesuHistory:
     """The history in a past. Empty for a new network."""
     return past.ledger if past is not None and isinstance(past.ledger, BesuHistory) else BesuHistory()
 
 
-def read_rules(past: Past) -> ChainRules:
+def read_rules(past: PermanentFacts) -> ChainRules:
     """The rules that the chain has, or gets with its last change."""
     changes = read_history(past).changes
     return changes[-1].rules if changes else ChainRules.of(read_settings(past.founding))
 
 
-def plan_change(past: Past, network: Network) -> RuleChange | None:
+def plan_change(past: PermanentFacts, network: Network) -> RuleChange | None:
     """The change that gives the chain the rules of `network`. None if it has them."""
     ledger, rules = read_history(past), ChainRules.of(read_settings(network))
     if rules == read_rules(past):
@@ -82,7 +82,7 @@ def _with_validators(ledger: BesuHistory, validators: MostValidators) -> BesuHis
     return replace(ledger, of_founder=validators.of_founder, voters=validators.voters, voting=validators.voting)
 
 
-def after(past: Past, network: Network) -> BesuHistory:
+def after(past: PermanentFacts, network: Network) -> BesuHistory:
     """The ledger's history for a deployment of `network`."""
     ledger = _with_validators(read_history(past), history.after(past, network))
     if network.platform.type != past.founding.platform.type:  # `change_rules` refuses it
@@ -99,16 +99,16 @@ def after(past: Past, network: Network) -> BesuHistory:
     )
 
 
-def settle(past: Past, installed: Mapping[str, Installed]) -> BesuHistory:
+def settle(past: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHistory:
     """The history with what has happened. A complete deployment has waited for the blocks of its change."""
     ledger = _with_validators(read_history(past), history.settle(past, installed))
-    if past.stage != "complete":
+    if not past.is_complete:
         return ledger
     return replace(ledger, changes=tuple(replace(change, state="reached") for change in ledger.changes))
 
 
 def observe(
-    past: Past, wanted: Network, now: float, read: Read, read_height: Callable[[], int | None] = lambda: None
+    past: PermanentFacts, wanted: Network, now: float, read: Read, read_height: Callable[[], int | None] = lambda: None
 ) -> BesuHistory:
     """The history with what the clusters show at the Unix time `now`, before a deployment of `wanted`.
 
@@ -124,7 +124,7 @@ def observe(
     )
 
 
-def _settle_last_change(past: Past, now: float, read: Read) -> BesuHistory:
+def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHistory:
     ledger = read_history(past)
     if not ledger.changes or ledger.changes[-1].state != "proposed":
         return ledger
@@ -155,9 +155,9 @@ def _has_confirming_job(network: Network, change: RuleChange, read: Read) -> boo
     return any({"name": "SECRET", "value": change.secret} in container.get("env", ()) for container in containers)
 
 
-def _list_stopped_leavers(past: Past, wanted: Network, read: Read) -> tuple[str, ...]:
+def _list_stopped_leavers(past: PermanentFacts, wanted: Network, read: Read) -> tuple[str, ...]:
     """No plan installs a validator that has left the preset. Without its release, nobody knows its address either."""
-    if past.stage != "complete":  # an incomplete run may have voted them out and uninstalled them
+    if not past.is_complete:  # an incomplete run may have voted them out and uninstalled them
         return ()
     recorded = {organization.name: organization for organization in past.applied.organizations}
     stopped = []
@@ -174,7 +174,7 @@ def _list_stopped_leavers(past: Past, wanted: Network, read: Read) -> tuple[str,
     return tuple(stopped)
 
 
-def grew(past: Past) -> bool:
+def grew(past: PermanentFacts) -> bool:
     """Whether a member needs the recorded past, because its nodes need the changes of the rules."""
     return bool(read_history(past).changes)
 

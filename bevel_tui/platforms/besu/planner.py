@@ -20,7 +20,7 @@ from bevel_tui.platforms.besu.rule_steps import add_confirmations
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
@@ -52,7 +52,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return expected_objects.manifests(step)
 
 
-def steps(network: Network, ports: Ports | None = None, past: Past | None = None) -> tuple[Step, ...]:
+def steps(network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
     """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
     account = _name_account(network)
     planned = (*_Planner.plan(network, ports, past), *plan_membership(network, list_voters(past, network), account))

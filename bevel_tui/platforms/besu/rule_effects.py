@@ -12,7 +12,7 @@ from itertools import pairwise
 from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.besu.chain_rules import TIMED_SETTINGS, ChainRules, estimate_delay
 from bevel_tui.platforms.besu.history import plan_change, read_history, read_rules
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version
 from bevel_tui.platforms.common.versions.version_facts import read_current, read_since
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, HIGHEST_GAS_LIMIT
@@ -27,7 +27,7 @@ _GAS_STEP = 1 / 1024
 _ADOPTED = "bevel-tui does not change the pods and the genesis of an adopted organization"
 
 
-def list_rule_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_rule_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """One effect for each rule that changes, and one for a version that cannot read the earlier changes."""
     yield from _list_timed_effects(past, wanted)
     yield from _list_gas_effects(past, wanted)
@@ -40,7 +40,7 @@ def _make_effect(setting: str, old: object, new: object, kind: Kind, reason: str
     return Effect(f"platform.{setting}", format_value(old), format_value(new), kind, consent, reason, code, setting)
 
 
-def _list_timed_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     change, old = plan_change(past, wanted), read_rules(past)
     if change is None:
         return
@@ -61,7 +61,7 @@ def _list_timed_effects(past: Past, wanted: Network) -> Iterator[Effect]:
             yield _make_effect(setting, old_value, new_value, "note", start)
 
 
-def _find_obstacle(past: Past, wanted: Network, old: ChainRules, new: ChainRules) -> str:
+def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """The reason why the running chain cannot get these rules. Empty if it can."""
     besu, ledger = versions.read_settings(wanted), read_history(past)
     if any(organization.state == "existing" for organization in wanted.organizations):
@@ -105,7 +105,7 @@ def _can_run(version: Version | None, consensus: str, old: ChainRules, new: Chai
     )
 
 
-def _find_unfit_version(past: Past, wanted: Network) -> Iterator[Effect]:
+def _find_unfit_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """An earlier version would read a time as a block number, and reject the chain's blocks."""
     old, new = versions.read_settings(past.deployed), versions.read_settings(wanted)
     version, changes = versions.read_version(wanted), read_history(past).changes
@@ -117,7 +117,7 @@ def _find_unfit_version(past: Past, wanted: Network) -> Iterator[Effect]:
         yield Effect("platform.version", old.version, new.version, "never", "", reason)
 
 
-def _list_gas_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def _list_gas_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     old, besu = versions.read_settings(past.deployed).gas_limit, versions.read_settings(wanted)
     if old == besu.gas_limit:
         return

@@ -16,12 +16,12 @@ from bevel_tui.platforms.besu.membership_chart import CHART
 from bevel_tui.platforms.besu.names import releases
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
-def add_confirmations(network: Network, past: Past | None, steps: Sequence[Step], account: str) -> list[Step]:
+def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequence[Step], account: str) -> list[Step]:
     """Return the steps with those for the confirmations. `account` is the ServiceAccount of the namespaces."""
     changes = read_history(past).changes
     if past is None or not changes:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from bevel_tui.platforms import names_and_ports
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.network import Network
 
 #: the value for ``--allow-destructive`` that accepts a ledger without a quorum
@@ -63,12 +63,12 @@ def list_nodes(network: Network, role: str = "") -> list[tuple[str, str]]:
     return [(owner.name, one.name) for owner, one in names_and_ports.nodes(network) if role in ("", one.role)]
 
 
-def list_nodes_with_keys(past: Past, role: str = "") -> list[tuple[str, str]]:
+def list_nodes_with_keys(past: PermanentFacts, role: str = "") -> list[tuple[str, str]]:
     """As `list_nodes`, for the last deployment. After an incomplete one, the nodes that it was to remove count too."""
     return list(dict.fromkeys((*list_nodes(past.deployed, role), *list_nodes(past.applied, role))))
 
 
-def list_permanent_members(past: Past, nodes: Iterable[tuple[str, str]]) -> tuple[Member, ...]:
+def list_permanent_members(past: PermanentFacts, nodes: Iterable[tuple[str, str]]) -> tuple[Member, ...]:
     """These nodes as members of a list that never shrinks. The removal of a node has deleted its key."""
     with_keys = set(list_nodes_with_keys(past))
     return tuple(Member(*node, has_key=node in with_keys) for node in dict.fromkeys(nodes))

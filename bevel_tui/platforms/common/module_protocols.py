@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
-    from bevel_tui.platforms.common.permanent_facts import Installed, Past
+    from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.effects import Effect
@@ -65,15 +65,15 @@ class Rules(Protocol):
 class History(Protocol):
     """Module `history`: facts about a running ledger in addition to its ports and organizations. Pure."""
 
-    def after(self, past: Past, network: Network) -> Any:
-        """The ledger's history after `network` has been applied. It becomes `Past.ledger`."""
+    def after(self, past: PermanentFacts, network: Network) -> Any:
+        """The ledger's history after `network` has been applied. It becomes `PermanentFacts.ledger`."""
         ...
 
-    def settle(self, past: Past, releases: Mapping[str, Installed]) -> Any:
+    def settle(self, past: PermanentFacts, releases: Mapping[str, Installed]) -> Any:
         """The history with what has really happened. `releases` are those that the plan of `past` has, by step id."""
         ...
 
-    def grew(self, past: Past) -> bool:
+    def grew(self, past: PermanentFacts) -> bool:
         """Whether a member needs the recorded past, because the preset alone is not sufficient."""
         ...
 
@@ -89,11 +89,11 @@ class History(Protocol):
 class ChangeRules(Protocol):
     """Module `change_rules`: changes that a running ledger does not support. Pure."""
 
-    def list_effects(self, past: Past, wanted: Network) -> Iterator[Effect]:
+    def list_effects(self, past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
         """What a change from `past` to `wanted` does to the ledger."""
         ...
 
-    def bound(self, past: Past, organization: str) -> str | None:
+    def bound(self, past: PermanentFacts, organization: str) -> str | None:
         """The reason why an organization outside the genesis cannot move to another place. None: it can."""
         ...
 
@@ -101,7 +101,7 @@ class ChangeRules(Protocol):
 class Members(Protocol):
     """Module `members`: the lists of members that the ledger keeps itself. Pure."""
 
-    def list_memberships(self, past: Past, wanted: Network) -> Iterator[Membership]:
+    def list_memberships(self, past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
         """Each list that the ledger has on its way from `past` to `wanted`."""
         ...
 
@@ -309,7 +309,7 @@ class Planner(ReleasePlanner, Protocol):
 class Changes(Protocol):
     """Module `changes`: plans a running network. Without it, the planner plans the network as if it were new."""
 
-    def steps(self, network: Network, past: Past, ports: PortMap) -> list[Step]:
+    def steps(self, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
         """All steps except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
         ...
 

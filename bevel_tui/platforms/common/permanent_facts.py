@@ -53,11 +53,6 @@ class PermanentFacts:
         """The last Network that is known to have run completely. Without one, the one that was asked for."""
         return self.completed or self.applied
 
-    @property
-    def stage(self) -> str:
-        """Use `is_complete`."""
-        return "complete" if self.is_complete else "settled"
-
     def is_closed(self, organization: Organization) -> bool:
         """Whether the next deployment plans an organization as closed. One that runs keeps its exposure unless the preset closes it.
 
@@ -76,6 +71,3 @@ class PermanentFacts:
         clusters = {cluster.name: cluster for _, cluster in self.leaving} | {one.name: one for one in network.clusters}
         organizations = (*network.organizations, *(organization for organization, _ in self.leaving))
         return network.model_copy(update={"organizations": organizations, "clusters": tuple(clusters.values())})
-
-
-Past = PermanentFacts

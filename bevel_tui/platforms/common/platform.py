@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     )
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
-    from bevel_tui.platforms.common.permanent_facts import Past
+    from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
     from bevel_tui.records.pods import PodDefaults
@@ -197,7 +197,7 @@ class Platform(PlatformNaming):
         """Module `change_rules`, if the platform has one."""
         return cast("ChangeRules | None", self._load_optional("change_rules"))
 
-    def list_memberships(self, past: Past, wanted: Network) -> Iterable[Membership]:
+    def list_memberships(self, past: PermanentFacts, wanted: Network) -> Iterable[Membership]:
         """The ledger's own lists of members; see `Members`. Read them with `network.membership`."""
         module = cast("Members | None", self._load_optional("members"))
         return () if module is None else module.list_memberships(past, wanted)
@@ -249,7 +249,7 @@ class Platform(PlatformNaming):
         """Module `adoption`, if the platform has one."""
         return cast("Adoption | None", self._load_optional("adoption"))
 
-    def steps(self, network: Network, past: Past, ports: PortMap) -> list[Step]:
+    def steps(self, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
         """The steps of a network with that past, without the gateways' steps."""
         changes = cast("Changes | None", self._load_optional("changes"))
         return list(self.planner().steps(network)) if changes is None else changes.steps(network, past, ports)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import cast
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.corda.enterprise_settings import CordaEnterprise
 from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.effects import Effect
@@ -15,7 +15,7 @@ from bevel_tui.records.network import Network
 PASSWORD = "password"  # noqa: S105
 
 
-def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A password that is added or removed."""
     before, after = (
         "not set" if cast("Corda | CordaEnterprise", network.platform).password is None else "set"
@@ -26,6 +26,6 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
         yield Effect("platform.password", before, after, "risk", PASSWORD, reason)
 
 
-def bound(past: Past, organization: str) -> str | None:
+def bound(past: PermanentFacts, organization: str) -> str | None:
     """Organizations can move: their nodes register again."""
     return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.membership import Membership, list_nodes, list_nodes_with_keys, list_permanent_members
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.network import Network
 
 _ADVICE = (
@@ -13,7 +13,7 @@ _ADVICE = (
 )
 
 
-def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
+def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """A list for each notary, because each state names one notary and no other can stand in for it."""
     notaries = (*list_nodes(past.founding, "notary"), *list_nodes_with_keys(past, "notary"))
     for member in list_permanent_members(past, notaries):

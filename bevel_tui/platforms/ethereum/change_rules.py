@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -12,7 +12,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A member can get or lose its Tessera only at its installation, because an install hook creates the keys. No node
     starts with a version that lacks the options of its chart."""
     applied = past.applied
@@ -36,6 +36,6 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
         yield Effect("platform.version", old_tag, new_tag, "never", "", str(obstacle))
 
 
-def bound(past: Past, organization: str) -> str | None:
+def bound(past: PermanentFacts, organization: str) -> str | None:
     """Always None, because only the genesis binds an organization to its place."""
     return None

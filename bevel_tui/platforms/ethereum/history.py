@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.permanent_facts import Installed, Past
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.names import ethereum_roles
@@ -28,7 +28,7 @@ class MostValidators:
     voting: Mapping[str, int] | None = None
 
 
-def _read(past: Past | None) -> MostValidators:
+def _read(past: PermanentFacts | None) -> MostValidators:
     return past.ledger if past is not None and isinstance(past.ledger, MostValidators) else MostValidators()
 
 
@@ -37,12 +37,12 @@ def validators_of(network: Network) -> int:
     return ethereum_roles(network, founder(network)).validators
 
 
-def most_validators(past: Past | None) -> int:
+def most_validators(past: PermanentFacts | None) -> int:
     """The largest number of validators that the founder has had."""
     return _read(past).of_founder
 
 
-def list_voters(past: Past | None, network: Network) -> dict[str, int]:
+def list_voters(past: PermanentFacts | None, network: Network) -> dict[str, int]:
     """The organizations that vote by `besu.membership`, each with the largest number of validators that it has had.
 
     Empty while the genesis has all validators. Also empty for GoQuorum, and for a Besu network that keeps the votes of
@@ -61,10 +61,10 @@ def list_voters(past: Past | None, network: Network) -> dict[str, int]:
     return {name: count for name, count in counts.items() if count}
 
 
-def count_voting(past: Past) -> Mapping[str, int]:
+def count_voting(past: PermanentFacts) -> Mapping[str, int]:
     """The most validators of each organization that the ledger may have now."""
     recorded = _read(past).voting
-    return _count_wanted(past.applied) if recorded is None or past.stage == "complete" else recorded
+    return _count_wanted(past.applied) if recorded is None or past.is_complete else recorded
 
 
 def _count_wanted(network: Network) -> dict[str, int]:
@@ -72,7 +72,7 @@ def _count_wanted(network: Network) -> dict[str, int]:
     return {name: count for name, count in counts.items() if count}
 
 
-def after(past: Past, network: Network) -> MostValidators:
+def after(past: PermanentFacts, network: Network) -> MostValidators:
     """The ledger's history for a deployment of `network`. A plan changes no vote."""
     is_new = past.ledger is None and past.applied is past.founding
     voting = {founder(network).name: validators_of(network)} if is_new else count_voting(past)
@@ -83,10 +83,10 @@ def after(past: Past, network: Network) -> MostValidators:
     )
 
 
-def settle(past: Past, releases: Mapping[str, Installed]) -> MostValidators:
+def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> MostValidators:
     """The history with the validators that may have been voted in. Those that were to leave count until all has succeeded."""
     ledger, wanted = _read(past), _count_wanted(past.applied)
-    if ledger.voting is None or past.stage == "complete":
+    if ledger.voting is None or past.is_complete:
         return replace(ledger, voting=None)
     voting = dict(ledger.voting)
     for organization in past.applied.organizations:
@@ -97,7 +97,7 @@ def settle(past: Past, releases: Mapping[str, Installed]) -> MostValidators:
     return replace(ledger, voting=voting)
 
 
-def grew(past: Past) -> bool:
+def grew(past: PermanentFacts) -> bool:
     """Always False, because members do not need the recorded past."""
     return False
 

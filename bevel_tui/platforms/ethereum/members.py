@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common.membership import Member, Membership
 from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.ethereum.history import count_voting
 from bevel_tui.records.network import Network
@@ -16,7 +16,7 @@ VALIDATORS = "validators"
 VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while they run"
 
 
-def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
+def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """The validators that vote on a removal. Those of an organization that stays run until they are voted out."""
     staying, first = {organization.name for organization in wanted.organizations}, founder(past.applied).name
     if first not in staying:  # without the founder, the ledger begins again

@@ -16,7 +16,7 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of
 from bevel_tui.platforms.common.passwords import plan_passwords
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id, release_id
@@ -76,7 +76,7 @@ class EthereumPlanner(ABC):
 
     network: Network
     ports: Ports
-    past: Past | None
+    past: PermanentFacts | None
 
     #: the platform's name, which is the prefix of its charts' names
     name: ClassVar[str]
@@ -88,7 +88,7 @@ class EthereumPlanner(ABC):
     behaviours: ClassVar[Mapping[str, ChartBehaviour]]
 
     @classmethod
-    def plan(cls, network: Network, ports: Ports | None, past: Past | None = None) -> tuple[Step, ...]:
+    def plan(cls, network: Network, ports: Ports | None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
         """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
         if network.platform.type != cls.name:
             raise TypeError(f"not a network of {cls.name}: {network.platform.type}")

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common import manifest_builders, release_steps, shared_
 from bevel_tui.platforms.common.chart_values import Chart, text, value
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.ethereum.expected.expected_objects import HOOKS_IMAGE
@@ -165,13 +165,15 @@ class ValidatorPlanner:
     plan_keys: Callable[[Network, Organization, str], Step] | None = None
 
 
-def plan_with_votes(planner: ValidatorPlanner, network: Network, past: Past, ports: PortMap) -> list[Step]:
+def plan_with_votes(planner: ValidatorPlanner, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'. `ports`: p2p port by (cluster, namespace,
     release)."""
     return _add_votes(planner, network, past, plan_with_first_genesis(planner, network, past, ports))
 
 
-def plan_with_first_genesis(planner: ValidatorPlanner, network: Network, past: Past, ports: PortMap) -> list[Step]:
+def plan_with_first_genesis(
+    planner: ValidatorPlanner, network: Network, past: PermanentFacts, ports: PortMap
+) -> list[Step]:
     """The same steps without votes. The genesis release keeps the validators with which it was installed."""
     first = founder(network)
     genesis = release_id(first.cluster, namespace_of(network, first), releases(network, first)[0].name)
@@ -188,7 +190,7 @@ def with_validators(network: Network, count: int) -> Network:
     return network.model_copy(update={"organizations": (changed_founder, *network.organizations[1:])})
 
 
-def _add_votes(planner: ValidatorPlanner, network: Network, past: Past, steps: Sequence[Step]) -> list[Step]:
+def _add_votes(planner: ValidatorPlanner, network: Network, past: PermanentFacts, steps: Sequence[Step]) -> list[Step]:
     """The steps with the votes that a running network needs."""
     first = founder(network)
     namespace = namespace_of(network, first)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.chaincode_rules import KEEP_COLLECTION, find_policy_problems
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
 from bevel_tui.platforms.fabric.names import chaincodes
@@ -17,7 +17,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
 
 
-def list_chaincode_effects(past: Past, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     """The effects for all chaincodes. A refusal that several channels share is listed once."""
     positions = {chaincode.name: index for index, chaincode in enumerate(chaincodes(wanted))}
     effects: list[Effect] = []
@@ -146,7 +146,7 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
                 yield make_effect("collection-lost", name, sentence, "warning")
 
 
-def _find_removed_servers(past: Past, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     """A committed chaincode stays on its channel, also without its servers."""
     served = {one.name for network in (past.deployed, past.applied) for one in chaincodes(network) if _has_server(one)}
     served &= {place.partition("/")[0] for place in recorded}

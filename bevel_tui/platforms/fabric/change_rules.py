@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import UnsignedUpdate, Update, find_owner, list_orderers, majority
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, plan_changes, read_facts
@@ -27,7 +27,7 @@ from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effec
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """The refusals, then what happens to the channels and the chaincodes."""
     facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
     yield from check_version(past, wanted)
@@ -50,7 +50,7 @@ def _make_refusal(channel: str, code: str, before: str, after: str, reason: str)
     return Effect(f"channel {channel}", before, after, "risk", f"{CHANNEL}{channel}", reason, code, channel)
 
 
-def _check_msp_ids(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _check_msp_ids(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """An id stays with its organization. The preset of an adopted one may come to state the id that it has."""
     former_ids, ids = {**facts.msp_ids, **list_stated_ids(past.applied)}, list_stated_ids(wanted)
     with_keys = list_organizations_with_keys(past)
@@ -67,7 +67,7 @@ def _check_msp_ids(past: Past, facts: ChannelHistory, wanted: Network) -> Iterat
             yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks identify {owners[msp]} by this id")
 
 
-def _check_users(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """A certificate keeps its rights until it is revoked, and a revocation cannot be undone."""
     former_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
     unmanaged = facts.participants.keys() - {channel.name for channel in channels(wanted)}
@@ -90,7 +90,7 @@ def _check_users(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator
             yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
-def _check_orderer_counts(past: Past, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """Channel updates can add and remove orderers only for organizations that have some already (2.5)."""
     names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
     owners = {name: [find_owner(orderer) for orderer in facts.list_consenters(name)] for name in names}
@@ -122,7 +122,9 @@ def _check_orderer_counts(past: Past, facts: ChannelHistory, wanted: Network) ->
             )
 
 
-def _check_member_keys(past: Past, members: Sequence[str], channel: str, wanted: Sequence[str]) -> Iterator[Effect]:
+def _check_member_keys(
+    past: PermanentFacts, members: Sequence[str], channel: str, wanted: Sequence[str]
+) -> Iterator[Effect]:
     """An organization that a channel still contains cannot return with new keys."""
     for name in sorted({*wanted} & {*members} - list_organizations_with_keys(past)):
         reason = (
@@ -132,7 +134,7 @@ def _check_member_keys(past: Past, members: Sequence[str], channel: str, wanted:
         yield _make_refusal(channel, "old-certificates", ", ".join(members), ", ".join(wanted), reason)
 
 
-def _check_consortium(past: Past, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
+def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
     """2.2: a new channel can contain only members of the system channel's consortium."""
     if lacking := [name for name in participants if name not in channels(past.founding)[0].participants]:
         reason = (
@@ -143,7 +145,7 @@ def _check_consortium(past: Past, channel: str, participants: Sequence[str]) -> 
         yield _make_refusal(channel, "outside-consortium", "none", ", ".join(participants), reason)
 
 
-def _describe_unsigned(past: Past, unsigned: UnsignedUpdate) -> Iterator[Effect]:
+def _describe_unsigned(past: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
     """A join without a majority is refused. A removal is left out, and the run that asks for it says so."""
     update, voters = unsigned.update, ", ".join(unsigned.voters)
     name, channel = update.organization, update.channel
@@ -154,7 +156,7 @@ def _describe_unsigned(past: Past, unsigned: UnsignedUpdate) -> Iterator[Effect]
             "channel update. Create another channel"
         )
         yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
-    elif name not in past.joined and past.stage == "complete":
+    elif name not in past.joined and past.is_complete:
         return  # it left in an earlier run
     elif update.orderer and f"{name}/{update.orderer}" in list_orderers(past.applied):
         sentence = (
@@ -167,7 +169,7 @@ def _describe_unsigned(past: Past, unsigned: UnsignedUpdate) -> Iterator[Effect]
         yield make_effect("member-stays", name, sentence, "warning")
 
 
-def _describe_channels(past: Past, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _describe_channels(past: PermanentFacts, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     names = {channel.name for channel in channels(wanted)}
     for name in planned.new_channels:
         yield make_effect(
@@ -189,7 +191,7 @@ def _describe_channels(past: Past, planned: ChannelHistory, wanted: Network) -> 
                 yield make_effect("consenter-stays", owner, sentence, "warning")
 
 
-def _describe_batches(past: Past, wanted: Network) -> Iterator[Effect]:
+def _describe_batches(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     former = {channel.name: channel.batch or Batch() for channel in channels(past.deployed)}
     for channel in channels(wanted):
         settings = dict(channel.batch or Batch()).items() if channel.name in former else ()
@@ -212,7 +214,7 @@ def _describe_update(update: Update) -> Effect:
     return make_effect("member-leaves", name, f"{name} leaves channel {channel}")
 
 
-def bound(past: Past, organization: str) -> str | None:
+def bound(past: PermanentFacts, organization: str) -> str | None:
     """An organization cannot move while channels contain its certificates. They are valid only for its present place."""
     facts = read_facts(past)
     names = [
@@ -228,7 +230,7 @@ def bound(past: Past, organization: str) -> str | None:
     )
 
 
-def check_version(past: Past, wanted: Network) -> Iterator[Effect]:
+def check_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A network always keeps or never gets a system channel."""
     if has_system_channel(past.founding) != has_system_channel(wanted):
         old_version, new_version = (read_version(network).rpartition(".")[0] for network in (past.founding, wanted))
@@ -236,7 +238,7 @@ def check_version(past: Past, wanted: Network) -> Iterator[Effect]:
         yield Effect("platform.version", old_version, new_version, "never", GENESIS, reason)
 
 
-def check_state_database(past: Past, wanted: Network) -> Iterator[Effect]:
+def check_state_database(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A peer cannot change its database, and all peers of a channel must have the same kind."""
     old_database, new_database = map(read_state_database, (past.founding, wanted))
     if old_database != new_database:

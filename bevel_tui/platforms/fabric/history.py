@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.permanent_facts import Installed, Past
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import (
     NamesByChannel,
@@ -61,17 +61,17 @@ class ChannelHistory:
         return consenters_of_channel(channel, self.consenters, self.updates)
 
 
-def channels_of(past: Past) -> ChannelHistory:
+def channels_of(past: PermanentFacts) -> ChannelHistory:
     """The channels in a past, as its plan needs them. Empty for a new network."""
     return past.ledger if isinstance(past.ledger, ChannelHistory) else ChannelHistory()
 
 
-def read_facts(past: Past) -> ChannelHistory:
+def read_facts(past: PermanentFacts) -> ChannelHistory:
     """The channels as the next deployment finds them. What nobody has settled otherwise has happened."""
     return _confirm(_presume(past), {"planned"})
 
 
-def _presume(past: Past) -> ChannelHistory:
+def _presume(past: PermanentFacts) -> ChannelHistory:
     ledger = channels_of(past)
     if not ledger.is_presumed:
         return ledger
@@ -93,12 +93,12 @@ def _confirm(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
     )
 
 
-def after(past: Past, network: Network) -> ChannelHistory:
+def after(past: PermanentFacts, network: Network) -> ChannelHistory:
     """The history after a deployment of `network`."""
     return plan_changes(past, network)[0]
 
 
-def plan_changes(past: Past, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
+def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
     """The result of `after`, and the planner, which knows the updates that lack signatures."""
     wanted = {channel.name: channel.participants for channel in channels(network)}
     facts = read_facts(past)
@@ -129,7 +129,7 @@ def plan_changes(past: Past, network: Network) -> tuple[ChannelHistory, UpdatePl
     return ledger, planner
 
 
-def list_organizations_with_keys(past: Past) -> set[str]:
+def list_organizations_with_keys(past: PermanentFacts) -> set[str]:
     """Those of the last deployment, and those whose removal it has not completed."""
     return {*past.joined, *(organization.name for organization in past.applied.organizations)}
 
@@ -158,7 +158,7 @@ def _forget_channels(ledger: ChannelHistory, names: set[str]) -> ChannelHistory:
 # ---------------------------------------------------------------- what has happened
 
 
-def settle(past: Past, releases: Releases) -> ChannelHistory:
+def settle(past: PermanentFacts, releases: Releases) -> ChannelHistory:
     """The history with what has really happened. `releases` are those of the past's plan, by step id."""
     ledger, first = _presume(past), founder(past.applied)
     genesis = releases_by_role(past.applied, first)["genesis"][0].name
@@ -166,7 +166,7 @@ def settle(past: Past, releases: Releases) -> ChannelHistory:
     is_unseen = channels_of(past).is_presumed and not _find(past, releases, first, genesis).values
     if is_unseen:
         return _confirm(ledger, {"planned"})
-    if past.stage == "complete":
+    if past.is_complete:
         done = _confirm(ledger, {"planned", "prepared", "unknown"})
         places = {place for place, _ in committed.list_places(past.applied)}
         unknown = {p: one for p, one in ledger.definitions.items() if one.state == "unknown" and p not in places}
@@ -180,11 +180,11 @@ def settle(past: Past, releases: Releases) -> ChannelHistory:
     return _settle_channels(past, releases, settled)
 
 
-def _find(past: Past, releases: Releases, organization: Organization, release: str) -> Installed:
+def _find(past: PermanentFacts, releases: Releases, organization: Organization, release: str) -> Installed:
     return releases.get(release_id(organization.cluster, namespace_of(past.applied, organization), release), _UNSEEN)
 
 
-def _settle_update(past: Past, releases: Releases, update: Update) -> tuple[Update, ...]:
+def _settle_update(past: PermanentFacts, releases: Releases, update: Update) -> tuple[Update, ...]:
     """The update with its state, or what it replaces if none of its releases exists."""
     if update.state == "done":
         return (update,)
@@ -208,7 +208,7 @@ def _settle_update(past: Past, releases: Releases, update: Update) -> tuple[Upda
     return (replace(update, state="prepared"),)
 
 
-def _settle_definitions(past: Past, releases: Releases, definitions: Definitions) -> dict[str, Definition]:
+def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: Definitions) -> dict[str, Definition]:
     jobs = {
         (release.chart, f"{release.chaincode}/{release.channel}"): _find(past, releases, organization, release.name)
         for organization in past.applied.organizations
@@ -227,7 +227,7 @@ def _settle_definitions(past: Past, releases: Releases, definitions: Definitions
     return settled
 
 
-def _settle_channels(past: Past, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
+def _settle_channels(past: PermanentFacts, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
     """Forget the channels without a genesis block. Other operators would not, so with them, every channel counts."""
     organizations = past.applied.organizations
     later = ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}
@@ -248,7 +248,7 @@ def _settle_channels(past: Past, releases: Releases, ledger: ChannelHistory) -> 
 # ---------------------------------------------------------------- stored form
 
 
-def grew(past: Past) -> bool:
+def grew(past: PermanentFacts) -> bool:
     """Whether a member needs this history in addition to the preset."""
     ledger = channels_of(past)
     return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.membership import Member, Membership
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.history import plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels
@@ -15,7 +15,7 @@ from bevel_tui.records.network import Network
 _ADVICE = "first reduce the number of orderers in the organization that is leaving, then deploy"
 
 
-def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
+def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Two lists for each channel: the one that must accept the updates, and the one after them."""
     facts, (planned, _) = read_facts(past), plan_changes(past, wanted)
     signers = {organization.name for organization in past.add_leaving(wanted).organizations}

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.platforms.indy.settings import IndyRoles
 from bevel_tui.records.effects import GENESIS, Effect, format_value
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Existing organizations cannot get more identities, because one Job creates all keys when an organization joins.
     Only the genesis can name trustees."""
     for index, organization in enumerate(wanted.organizations):
@@ -35,7 +35,7 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
                 )
 
 
-def bound(past: Past, organization: str) -> str | None:
+def bound(past: PermanentFacts, organization: str) -> str | None:
     """An organization with nodes cannot move, because the pool refuses a known node name with another key.
 
     [indy-plenum: server/request_handlers/node_handler.py]

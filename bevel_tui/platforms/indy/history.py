@@ -10,7 +10,7 @@ import json
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.permanent_facts import Installed, Past
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import p2p_ports, p2p_range
@@ -20,13 +20,13 @@ from bevel_tui.records.network import Network
 _KEY = "pool-ports.json"
 
 
-def list_ports(past: Past) -> PortMap:
+def list_ports(past: PermanentFacts) -> PortMap:
     """The first port of each node that the pool may list now, by (cluster, namespace, release)."""
     # an earlier version stored no ports: it assigned them by position, and the genesis has the first ones
     return dict(past.ledger or {**p2p_ports(past.applied), **p2p_ports(past.founding)})
 
 
-def after(past: Past, network: Network) -> PortMap:
+def after(past: PermanentFacts, network: Network) -> PortMap:
     """The first port of all nodes that the pool has listed, by (cluster, namespace, release).
 
     New nodes get the lowest free ports. As in `names_and_ports.p2p_ports`, ports continue past the end of a range that is too
@@ -48,7 +48,7 @@ def after(past: Past, network: Network) -> PortMap:
     return ports
 
 
-def settle(past: Past, releases: Mapping[str, Installed]) -> object:
+def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
     """Forget the nodes that a failed run has never installed. Other operators would not, so with them, all count."""
     if past.completed is None or not all(organization.managed for organization in past.applied.organizations):
         return past.ledger
@@ -59,7 +59,7 @@ def settle(past: Past, releases: Mapping[str, Installed]) -> object:
     }
 
 
-def grew(past: Past) -> bool:
+def grew(past: PermanentFacts) -> bool:
     """Whether a member needs the recorded past, because nodes have other ports than the preset alone gives them."""
     ports = after(past, past.applied)
     return any(ports[node] != port for node, port in p2p_ports(past.applied).items())

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.membership import Member, Membership
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.indy import history
 from bevel_tui.platforms.indy.settings import count_needed_stewards
 from bevel_tui.records.network import Network
@@ -18,7 +18,7 @@ from bevel_tui.records.network import Network
 _ADVICE = "first add stewards, or let a trustee demote these nodes (a NODE transaction with empty `services`)"
 
 
-def list_memberships(past: Past, wanted: Network) -> Iterator[Membership]:
+def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Every steward that has joined, and those that join now. Keys stay as long as their organization does."""
     owners = {
         (owner.cluster, namespace_of(network, owner), release.name): owner.name

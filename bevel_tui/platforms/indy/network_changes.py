@@ -6,13 +6,13 @@ The genesis does not change. A trustee registers each new steward, whose node th
 from __future__ import annotations
 
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.indy import history
 from bevel_tui.platforms.indy.planner import grown_steps
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Step
 
 
-def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
+def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps except the gateways'. `ports` is not used, because the pool's history has the ports of stewards."""
     return list(grown_steps(network, past.founding, history.after(past, network)))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import secret_id
 from bevel_tui.platforms.ethereum.validator_votes import ValidatorPlanner, plan_with_votes
 from bevel_tui.platforms.quorum import planner
@@ -13,7 +13,7 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ObjectRef, Step
 
 
-def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
+def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
     validators = ValidatorPlanner(plan_steps=planner.steps, locate_address=_locate_address, plan_keys=_plan_keys)
     return plan_with_votes(validators, network, past, ports)

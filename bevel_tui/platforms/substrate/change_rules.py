@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.substrate.names import key_releases
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
+def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """The genesis lists all validators, members and admitted nodes, and no chart of Bevel adds others."""
     founding_keys = {key for organization in past.founding.organizations for key in key_releases(organization)}
     for index, organization in enumerate(wanted.organizations):
@@ -27,6 +27,6 @@ def list_effects(past: Past, wanted: Network) -> Iterator[Effect]:
             )
 
 
-def bound(past: Past, organization: str) -> str | None:
+def bound(past: PermanentFacts, organization: str) -> str | None:
     """Always None, because only the genesis binds an organization to its place."""
     return None

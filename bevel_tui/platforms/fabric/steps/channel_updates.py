@@ -20,7 +20,7 @@ from typing import Any
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart, expected
 from bevel_tui.platforms.fabric.channel_members import Update, majority
@@ -225,7 +225,7 @@ class Signatures(FabricView):
 class Updates(Signatures):
     """Plans the updates of a network with a past, after all other steps."""
 
-    past: Past
+    past: PermanentFacts
 
     def find_member(self, update: Update) -> str:
         """The record also has the ids of organizations that have left."""
@@ -345,7 +345,7 @@ def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
     return replace(step, needs=(*step.needs, removals[channel])) if channel in removals else step
 
 
-def _drop_missing_needs(step: Step, planned_ids: Container[str], past: Past) -> Step:
+def _drop_missing_needs(step: Step, planned_ids: Container[str], past: PermanentFacts) -> Step:
     """The namespace and the nodes of an organization that leaves exist, but are not in the plan."""
     places = [(one.cluster, namespace_of(past.applied, one)) for one, _ in past.leaving]
     prefixes = tuple(release_id(*place, "") for place in places)
@@ -377,7 +377,7 @@ def describe_update(update: Update) -> str:
     return f"{change}, signed by {', '.join(update.signers)}"
 
 
-def add_update_steps(network: Network, past: Past, planned: Sequence[Step]) -> list[Step]:
+def add_update_steps(network: Network, past: PermanentFacts, planned: Sequence[Step]) -> list[Step]:
     """`planned` with the updates of the channels' members."""
     return Updates(network, past).steps(planned) if channels_of(past).updates else list(planned)
 

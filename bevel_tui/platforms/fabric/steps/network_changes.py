@@ -15,7 +15,7 @@ from typing import Any
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.common.permanent_facts import Past
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import list_orderers
 from bevel_tui.platforms.fabric.history import channels_of
@@ -29,7 +29,7 @@ from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 _MADE = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 
-def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
+def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
     founding_channels = channels(past.founding)
     later = [
@@ -63,11 +63,11 @@ def steps(network: Network, past: Past, ports: PortMap) -> list[Step]:
     return [_drop_removed_needs(step, present_ids, planned) for step in changed_steps]
 
 
-def _founding_names(past: Past) -> set[str]:
+def _founding_names(past: PermanentFacts) -> set[str]:
     return {organization.name for organization in past.founding.organizations}
 
 
-def _existed_at_creation(step: HandoffStep, past: Past, channel: str | None = None) -> bool:
+def _existed_at_creation(step: HandoffStep, past: PermanentFacts, channel: str | None = None) -> bool:
     """Whether an input of a genesis Job existed when its channel was created. None: the first channels."""
     if channel is None and step.organization not in _founding_names(past):
         return False
@@ -76,7 +76,7 @@ def _existed_at_creation(step: HandoffStep, past: Past, channel: str | None = No
     return not step.source.name.endswith("-tls") or f"{step.organization}/{orderer}" in ordering
 
 
-def _first_orderers(past: Past, channel: str | None) -> tuple[str, ...]:
+def _first_orderers(past: PermanentFacts, channel: str | None) -> tuple[str, ...]:
     """The orderers of a channel at its creation, or of the first channels."""
     first = list_orderers(past.founding)
     return first if channel is None else channels_of(past).consenters.get(channel, first)
@@ -122,7 +122,7 @@ def _channel_of(step: Step, channels: Sequence[str]) -> str | None:
     return None
 
 
-def _as_founded(genesis: ReleaseStep, network: Network, past: Past) -> ReleaseStep:
+def _as_founded(genesis: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
     """The first genesis with its original channels. Its values have no further effect, but its products are still in
     use."""
     founding_channels = {channel.name for channel in channels(past.founding)}
@@ -153,14 +153,14 @@ def _as_founded(genesis: ReleaseStep, network: Network, past: Past) -> ReleaseSt
     return _finish_step(replace(genesis, values=values, produces=produces))
 
 
-def _first_participants(past: Past, channel: Mapping[str, Any]) -> Sequence[str]:
+def _first_participants(past: PermanentFacts, channel: Mapping[str, Any]) -> Sequence[str]:
     """The participants of a channel in its genesis, which are the original ones."""
     participants: Sequence[str] = channel["participants"]
     return channels_of(past).participants.get(channel["name"], tuple(participants))
 
 
 def _channel_genesis(
-    name: str, genesis: ReleaseStep, network: Network, past: Past, planned: Sequence[Step]
+    name: str, genesis: ReleaseStep, network: Network, past: PermanentFacts, planned: Sequence[Step]
 ) -> list[Step]:
     """The release that creates the genesis block of a later channel, and the handoffs to it."""
     channel = next(candidate for candidate in channels(network) if candidate.name == name)
@@ -208,7 +208,7 @@ def _channel_genesis(
     return [*handoffs, channel_step]
 
 
-def _late_peer(step: ReleaseStep, network: Network, past: Past) -> ReleaseStep:
+def _late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
     """The chart values for a peer that was added after its organization, or for its join."""
     organization = next((o for o in network.organizations if o.name == step.organization), None)
     old_organization = past.joined.get(organization.name) if organization is not None else None
@@ -225,7 +225,7 @@ def _late_peer(step: ReleaseStep, network: Network, past: Past) -> ReleaseStep:
     return step
 
 
-def _late_definition(step: ReleaseStep, past: Past) -> ReleaseStep:
+def _late_definition(step: ReleaseStep, past: PermanentFacts) -> ReleaseStep:
     """An approval or a commit on a channel that got its chaincode later, and therefore has a lower sequence."""
     if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
         return step
