@@ -32,7 +32,7 @@ _GROWTH = 2.0
 _GRACE, _LONGER = 0.0002, 0.005
 
 #: virtual seconds for each second of the machine while a child process sleeps; seconds between two looks at it
-_CHILD_SPEED, _CHILD_LOOK = 50.0, 0.002
+_CHILD_SPEED, _CHILD_POLL_SECONDS = 50.0, 0.002
 #: the same while a ZeroMQ client waits
 _ZMQ_SPEED = 5.0
 
@@ -60,13 +60,13 @@ class _Selector(selectors.DefaultSelector):
             return super().select(0.01 if timeout is None else min(timeout, 0.01))
         if self.loop.children:
             before = _monotonic()
-            ready = super().select(_CHILD_LOOK)
+            ready = super().select(_CHILD_POLL_SECONDS)
             if not ready and not any(map(_is_busy, self.loop.children)):
                 self.loop.passed += min(timeout, (_monotonic() - before) * _CHILD_SPEED)
             return ready
         if self.loop.zmq_clients:
             before = _monotonic()
-            ready = super().select(_CHILD_LOOK)
+            ready = super().select(_CHILD_POLL_SECONDS)
             if not ready:
                 self.loop.passed += min(timeout, (_monotonic() - before) * _ZMQ_SPEED)
             return ready

@@ -41,11 +41,11 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
         for endpoint in endpoints:
             if finding.cluster == endpoint.cluster and finding.name in {endpoint.host, endpoint.release}:
                 namespaces.setdefault(endpoint.cluster, set()).add(endpoint.service_namespace)
-        for thing, pod in find_involved_pods(snapshot, needs, finding):
-            pods.setdefault(thing.cluster, {})[thing] = pod
+        for dependency, pod in find_involved_pods(snapshot, needs, finding):
+            pods.setdefault(dependency.cluster, {})[dependency] = pod
     for finding in find_lagging_nodes(snapshot):
-        for thing, pod in find_pods_behind(snapshot, needs, finding):
-            pods.setdefault(thing.cluster, {})[thing] = pod
+        for dependency, pod in find_pods_behind(snapshot, needs, finding):
+            pods.setdefault(dependency.cluster, {})[dependency] = pod
     return {
         cluster: Suspects(
             tuple(findings.get(cluster, ())),

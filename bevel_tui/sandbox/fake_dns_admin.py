@@ -71,7 +71,7 @@ class DnsAdministrator:
     def watch(self, site: Site) -> None:
         """Create the records for a cluster's domain."""
         site.view.listen(["ConfigMap"], lambda change, _kind, obj: self._handle_inventory(change, site, obj))
-        site.view.listen(["Service", "EndpointSlice"], lambda _change, _kind, _obj: self.look(site))
+        site.view.listen(["Service", "EndpointSlice"], lambda _change, _kind, _obj: self.update_records(site))
 
     def _handle_inventory(self, change: str, site: Site, obj: MutableObject) -> None:
         meta = obj["metadata"]
@@ -82,9 +82,9 @@ class DnsAdministrator:
                 elif cluster.domain and network.gateway.type != "none":
                     self.world.names.add_zone(cluster.domain)
             if change != "DELETED":
-                self.look(site)
+                self.update_records(site)
 
-    def look(self, site: Site) -> None:
+    def update_records(self, site: Site) -> None:
         """Schedule new records if a cluster's gateway address has changed."""
         entries = networks_in(site)
         names = {network.name for network, _ in entries}

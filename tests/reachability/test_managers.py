@@ -34,7 +34,7 @@ ENDPOINTS = {
 }
 
 
-def look(cluster: str, **known: tuple[str, ...] | None) -> PodReport:
+def make_report(cluster: str, **known: tuple[str, ...] | None) -> PodReport:
     """What a pod of this cluster logs. None: the manager does not answer."""
     lines = []
     for organization, others in known.items():
@@ -46,38 +46,44 @@ def look(cluster: str, **known: tuple[str, ...] | None) -> PodReport:
 
 
 def test_managers_that_know_all_others_are_well() -> None:
-    looks = [look("east", supplychain=("carrier", "store")), look("west", carrier=("supplychain", "store"), store=("carrier", "supplychain"))]  # fmt: skip
-    (found,) = tessera_peers_check.compare(looks, ENDPOINTS, "west")
+    reports = [make_report("east", supplychain=("carrier", "store")), make_report("west", carrier=("supplychain", "store"), store=("carrier", "supplychain"))]  # fmt: skip
+    (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "west")
     assert (found.status, found.summary) == (
         "ok",
         "the transaction managers in west are connected to all 3 managers in the network",
     )
-    assert not tessera_peers_check.may_heal(looks[1], ENDPOINTS["west"], 2)
+    assert not tessera_peers_check.may_heal(reports[1], ENDPOINTS["west"], 2)
 
 
 def test_an_unknown_manager_is_named_with_its_organization() -> None:
-    looks = [look("east", supplychain=("store",)), look("west", carrier=("store",), store=("carrier", "supplychain"))]
-    (found,) = tessera_peers_check.compare(looks, ENDPOINTS, "east")
+    reports = [
+        make_report("east", supplychain=("store",)),
+        make_report("west", carrier=("store",), store=("carrier", "supplychain")),
+    ]
+    (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "east")
     assert (found.status, found.code) == ("failed", "ledger-unknown-manager")
     assert found.summary.endswith("is not connected to https://member-carrier-0.west.example.test (carrier)")
-    assert tessera_peers_check.may_heal(looks[0], ENDPOINTS["east"], 2)
+    assert tessera_peers_check.may_heal(reports[0], ENDPOINTS["east"], 2)
 
 
 @pytest.mark.parametrize(("names", "renews"), [("tls.west.example.test", True), ("*.west.example.test", False)])
 def test_a_certificate_without_its_manager_is_the_cause(names: str, renews: bool) -> None:
-    looks = [look("east", supplychain=("store",)), look("west", carrier=("store",), store=("carrier", "supplychain"))]
+    reports = [
+        make_report("east", supplychain=("store",)),
+        make_report("west", carrier=("store",), store=("carrier", "supplychain")),
+    ]
     target = "member-carrier-0.west.example.test:443"
     shown = CheckResult(
         id="tls-handshake", cluster="west", target=target, status="ok", summary="verified", facts={"names": names}
     )
-    (found,) = tessera_peers_check.compare(looks, ENDPOINTS, "east", [shown])
+    (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "east", [shown])
     assert (found.command == "bevel-tui renew --preset FILE") is renews
     assert ("To add the names, run `bevel-tui renew`" in str(found.remedy)) is renews
 
 
 @pytest.mark.parametrize(("policies", "status"), [((), "failed"), (("deny-all",), "warning")])
 def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: tuple[str, ...], status: str) -> None:
-    seen = look("west", carrier=None, store=())
+    seen = make_report("west", carrier=None, store=())
     shown = PodReport("west", seen.probe_log, policies=policies, context="bevel-west")
     (found,) = tessera_peers_check.judge(shown, ENDPOINTS["west"], 2)
     assert (found.status, found.code) == (status, "ledger-silent-manager")

@@ -73,7 +73,7 @@ def cloud(tmp_path_factory):
         servers.stop()
 
 
-async def look(resolver, domain, gateway=GATEWAY):
+async def check_domain(resolver, domain, gateway=GATEWAY):
     async with contextlib.aclosing(
         gate(domain, (f"rpc.{domain}",), (gateway,), resolver=resolver, patience=0)
     ) as states:
@@ -121,7 +121,7 @@ async def check(resolver, domain, *, is_reachable=True):
     ids=["below a public zone", "split horizon", "private top-level domain", "alias"],
 )
 async def test_a_private_zone_counts_without_a_setting(cloud, domain, gateway, zone_name):
-    state = await look(cloud.resolver(), domain, gateway)
+    state = await check_domain(cloud.resolver(), domain, gateway)
     assert (state.ready, state.zone) == (True, zone_name)
     assert await check(cloud.resolver(), domain) == {("ok", None)}
 
@@ -133,12 +133,12 @@ async def test_clients_get_the_inner_view_of_a_split_horizon(cloud):
 
 async def test_the_wait_caches_no_missing_host(cloud):
     domain = "late.corp.test"
-    assert not (await look(cloud.resolver(), domain)).ready
+    assert not (await check_domain(cloud.resolver(), domain)).ready
     wanted = records(domain, [GATEWAY], 300)
     changes = await read_changes(cloud.resolver(), wanted, [GATEWAY])
     assert {(change.zone, change.is_private, change.present) for change in changes} == {(domain, True, ())}
     await Updater(Dialer(), cloud.private.where, Key("updater", "hmac-sha256", cloud.key)).publish(domain, wanted, "n")
-    assert (await look(cloud.resolver(), domain)).ready
+    assert (await check_domain(cloud.resolver(), domain)).ready
 
 
 async def test_checks_accept_single_hosts_in_a_private_zone(cloud):
@@ -159,8 +159,8 @@ async def test_others_records_stay_out_of_the_changes(cloud):
 
 
 async def test_with_port_53_closed_the_resolvers_decide(cloud):
-    assert (await look(cloud.resolver(is_port_open=False), "open.corp.test", "203.0.113.7")).ready
-    state = await look(cloud.resolver(is_port_open=False), "none.corp.test")
+    assert (await check_domain(cloud.resolver(is_port_open=False), "open.corp.test", "203.0.113.7")).ready
+    state = await check_domain(cloud.resolver(is_port_open=False), "none.corp.test")
     assert (state.ready, state.zone, set(state.servers)) == (False, "corp.test", {NEAR, "authority"})
 
 
@@ -173,7 +173,7 @@ async def test_names_that_only_pods_resolve_count_with_a_warning(cloud):
 
     domain = "pods.corp.test"
     resolver = replace(cloud.resolver(), pods=PodNames(ask_pod, [f"rpc.{domain}"], [], expects_private_zone=True))
-    state = await look(resolver, domain)
+    state = await check_domain(resolver, domain)
     assert (state.ready, state.is_only_inside) == (True, True)
     assert await check(resolver, domain) == {("ok", None), ("warning", "dns-only-inside")}
     outside = await check(resolver, domain, is_reachable=False)

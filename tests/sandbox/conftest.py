@@ -69,7 +69,7 @@ class Box:
     async def event(self, cluster: str, name: str, text: str, *, seconds: float = 60.0) -> str:
         """Wait for an Event whose message holds `text`; its reason."""
 
-        async def look() -> str:
+        async def poll() -> str:
             while True:
                 for reason, message in self.events(cluster, name):
                     if text in message:
@@ -77,7 +77,7 @@ class Box:
                 await asyncio.sleep(0.02)
 
         try:
-            return await asyncio.wait_for(look(), seconds)
+            return await asyncio.wait_for(poll(), seconds)
         except TimeoutError:
             raise AssertionError(f"no event with {text!r}: {self.events(cluster, name)}") from None
 

@@ -39,7 +39,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 #: seconds from the first symptom to the root; a whole second more, which time stamps of the API leave out
 BOUND, STAMP = 15.0, 1.0
 #: seconds between two looks: judging seventy namespaces at every change would cost more than all the rest
-LOOK = 0.8
+INTERVAL = 0.8
 #: seconds until nothing is told after remedies: back-offs end, and what was killed three times is spoken of for ten minutes
 MENDED = 400.0 + FRESH
 #: what is legal at first and a problem only when it lasts: seconds until then (docs/troubleshooting.md)
@@ -207,7 +207,7 @@ class Watched:
 
 
 async def follow(
-    watching: Any, done: Callable[[Snapshot, Diagnosis], bool], seconds: float = 100.0, look: float = LOOK
+    watching: Any, done: Callable[[Snapshot, Diagnosis], bool], seconds: float = 100.0, interval: float = INTERVAL
 ) -> Diagnosis:
     """The first diagnosis of which `done` says so; the last one when it never does."""
     diagnosis = Diagnosis()
@@ -215,7 +215,7 @@ async def follow(
         async with asyncio.timeout(seconds):
             last = 0.0
             async for snapshot in watching.snapshots():
-                if snapshot.taken - last < look:
+                if snapshot.taken - last < interval:
                     continue  # a change comes again: the watch gives a snapshot every second in any case
                 last = snapshot.taken
                 diagnosis = api.diagnose(snapshot)
@@ -382,7 +382,7 @@ async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda 
             assert by_place(diagnosis, "well") == []
             keep(watched.snapshot, placed, True)
             await mend(healers, clients)
-            healed = await follow(watching, watched.mended, MENDED, look=5.0)
+            healed = await follow(watching, watched.mended, MENDED, interval=5.0)
             assert [(f.code, f.namespace, f.cause) for f in healed.findings] == []
             keep(watched.snapshot, placed, False)
 
@@ -418,7 +418,7 @@ async def play_clusters(tmp_path: Path, keep: Keep = lambda *_: None) -> None:
             assert by_place(diagnosis, "well") == []
             keep(watched.snapshot, CLUSTERS, True)
             await mend(healers, clients)
-            healed = await follow(watching, watched.mended, MENDED, look=5.0)
+            healed = await follow(watching, watched.mended, MENDED, interval=5.0)
             assert [(f.code, f.cluster, f.cause) for f in healed.findings] == []
             keep(watched.snapshot, CLUSTERS, False)
 

@@ -51,7 +51,7 @@ async def _preset(tmp_path: Path, preset: str) -> None:
         async with watched:
             await run.run(seconds=3600.0)
             assert run.done == {step.id for step in run.plan.steps}
-        assert watched.looks > 10
+        assert watched.diagnoses > 10
         assert watched.wrong == set()
         if words := LEDGERS.get(preset):
             line = (await check(run, transaction=True, retry=20.0))[None]
@@ -68,13 +68,13 @@ class Watched:
     def __init__(self, run: Rehearsal) -> None:
         self.run = run
         self.wrong: set[tuple[str, str, str, str]] = set()
-        self.looks = 0
+        self.diagnoses = 0
         self.name = f"bevel-tui-{run.network.name}"
         self._between = BUSY
 
     async def __aenter__(self) -> None:
         await self._lease(create=True)
-        self._tasks = [asyncio.create_task(self._renew()), asyncio.create_task(self._look())]
+        self._tasks = [asyncio.create_task(self._renew()), asyncio.create_task(self._diagnose())]
 
     async def __aexit__(self, *error: object) -> None:
         renewing, looking = self._tasks
@@ -88,14 +88,14 @@ class Watched:
         with contextlib.suppress(asyncio.CancelledError):
             await looking
 
-    async def _look(self) -> None:
+    async def _diagnose(self) -> None:
         last = 0.0
         async with api.watch([self.run.network], kubeconfig=str(self.run.box.kubeconfig)) as watching:
             async for snapshot in watching.snapshots():
                 if snapshot.taken - last < self._between:
                     continue
                 last = snapshot.taken
-                self.looks += 1
+                self.diagnoses += 1
                 assert snapshot.networks
                 self.wrong |= {(f.code, f.cluster, f.name, f.cause) for f in api.diagnose(snapshot).findings}
 

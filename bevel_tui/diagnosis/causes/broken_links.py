@@ -184,17 +184,23 @@ def _find_root(findings: Mapping[str, Finding], finding: Finding) -> Finding:
     return finding
 
 
-def _list_blamed(needs: Needs, findings: Mapping[str, Finding], things: list[Dependency]) -> list[Finding]:
+def _list_blamed(needs: Needs, findings: Mapping[str, Finding], dependencies: list[Dependency]) -> list[Finding]:
     """The problems of workloads and of what they depend on, the closest first."""
     for _ in range(_FAR):
-        things = list(dict.fromkeys([*things, *(need for thing in things for need in needs.of(thing))]))
-    by_thing: dict[Dependency, Finding] = {}
+        dependencies = list(
+            dict.fromkeys([*dependencies, *(need for dependency in dependencies for need in needs.of(dependency))])
+        )
+    by_dependency: dict[Dependency, Finding] = {}
     for finding in findings.values():
         for key in finding.blames if finding.kind == "Node" else ():
-            by_thing.setdefault(parse_key(finding.cluster, key), finding)
+            by_dependency.setdefault(parse_key(finding.cluster, key), finding)
         if finding.code not in {"EXPOSED", "POD-LOG"}:
-            by_thing.setdefault(locate_finding(finding), finding)
-    return [by_thing[thing] for thing in things if thing in by_thing and thing.kind not in {"Cluster", "Namespace"}]
+            by_dependency.setdefault(locate_finding(finding), finding)
+    return [
+        by_dependency[dependency]
+        for dependency in dependencies
+        if dependency in by_dependency and dependency.kind not in {"Cluster", "Namespace"}
+    ]
 
 
 def _list_obstacles(needs: Needs, network: NetworkFacts, health: Health, findings: Iterable[Finding]) -> list[Finding]:

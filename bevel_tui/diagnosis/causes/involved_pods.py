@@ -25,8 +25,8 @@ def find_involved_pods(snapshot: Snapshot, needs: Needs, finding: Finding) -> It
     pods: list[Object] = []
     if is_failing_client(finding):
         pods = find_servers(cluster, finding) + find_gateways(cluster, finding)
-    for thing in needs.list_ledger_pods(locate_finding(finding)):
-        pods += list_other_programs(cluster, cluster.find("Pod", thing.namespace, thing.name) or {})
+    for dependency in needs.list_ledger_pods(locate_finding(finding)):
+        pods += list_other_programs(cluster, cluster.find("Pod", dependency.namespace, dependency.name) or {})
     for pod in pods:
         yield Dependency(finding.cluster, "Pod", get_namespace(pod) or "", get_name(pod)), pod
 
@@ -34,15 +34,19 @@ def find_involved_pods(snapshot: Snapshot, needs: Needs, finding: Finding) -> It
 def find_pods_behind(snapshot: Snapshot, needs: Needs, finding: Finding) -> Iterator[tuple[Dependency, Object]]:
     """Yield the pods to which an address leads, or in which a ledger node runs. Other nodes of the ledger do not count."""
     queue = deque([locate_finding(finding)])
-    visited_things = set(queue)
+    visited = set(queue)
     while queue:
-        for thing in needs.of(queue.popleft()):
-            if thing in visited_things or thing.kind == "Ledger":
+        for dependency in needs.of(queue.popleft()):
+            if dependency in visited or dependency.kind == "Ledger":
                 continue
-            visited_things.add(thing)
-            cluster = snapshot.cluster(thing.cluster)
-            pod = cluster.find("Pod", thing.namespace, thing.name) if cluster and thing.kind == "Pod" else None
+            visited.add(dependency)
+            cluster = snapshot.cluster(dependency.cluster)
+            pod = (
+                cluster.find("Pod", dependency.namespace, dependency.name)
+                if cluster and dependency.kind == "Pod"
+                else None
+            )
             if pod is not None:
-                yield thing, pod
-            elif thing.kind in _PATH:
-                queue.append(thing)
+                yield dependency, pod
+            elif dependency.kind in _PATH:
+                queue.append(dependency)

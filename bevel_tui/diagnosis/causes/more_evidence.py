@@ -67,10 +67,10 @@ def _list_pods(needs: Needs, problems: Sequence[Finding]) -> Iterator[tuple[Clus
         own_pod = read_complaint(own_cluster, problem, "").pod if own_cluster else None
         if own_pod is not None:
             pods = {Dependency(problem.cluster, "Pod", problem.namespace or "", get_name(own_pod)): own_pod, **pods}
-        for thing, pod in pods.items():
-            cluster = needs.snapshot.cluster(thing.cluster)
-            if cluster is not None and thing not in visited_pods:
-                visited_pods.add(thing)
+        for dependency, pod in pods.items():
+            cluster = needs.snapshot.cluster(dependency.cluster)
+            if cluster is not None and dependency not in visited_pods:
+                visited_pods.add(dependency)
                 yield cluster, pod, pod is own_pod
 
 

@@ -63,24 +63,24 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
         if not is_past_complaint(snapshot, finding):
             unique.setdefault(finding.id, finding)
     outages = [unique.pop(key) for key in tuple(unique) if unique[key].code in NETWORK_CODES]
-    findings_by_thing: dict[Dependency, list[Finding]] = {}
+    findings_by_subject: dict[Dependency, list[Finding]] = {}
     for finding in unique.values():
-        findings_by_thing.setdefault(locate_finding(finding), []).append(finding)
+        findings_by_subject.setdefault(locate_finding(finding), []).append(finding)
         for node_key in finding.blames if finding.kind == "Node" else ():  # nodes with the same problem share a finding
-            findings_by_thing.setdefault(parse_key(finding.cluster, node_key), []).append(finding)
-    for several in findings_by_thing.values():
+            findings_by_subject.setdefault(parse_key(finding.cluster, node_key), []).append(finding)
+    for several in findings_by_subject.values():
         several.sort(key=_rank_finding)
     needs = Needs(snapshot)
     causes: dict[str, str] = {}
     has_last_resort = any(finding.code in LAST_RESORT for finding in unique.values())
     for finding in sorted(unique.values(), key=_rank_finding):
-        cause = _find_cause(finding, findings_by_thing, needs, causes, has_last_resort=has_last_resort)
+        cause = _find_cause(finding, findings_by_subject, needs, causes, has_last_resort=has_last_resort)
         if cause is not None:
             causes[finding.id] = cause.id
     spare = {
         key
         for key, finding in unique.items()
-        if finding.code in UNNAMED and _repeats_other_finding(finding, findings_by_thing, causes)
+        if finding.code in UNNAMED and _repeats_other_finding(finding, findings_by_subject, causes)
     }
     kept_findings = {
         key: finding.model_copy(
@@ -157,11 +157,11 @@ def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
 
 
 def _repeats_other_finding(
-    finding: Finding, findings_by_thing: dict[Dependency, list[Finding]], causes: dict[str, str]
+    finding: Finding, findings_by_subject: dict[Dependency, list[Finding]], causes: dict[str, str]
 ) -> bool:
     """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
     return finding.id in causes or any(
-        other_finding.code not in UNNAMED for other_finding in findings_by_thing[locate_finding(finding)]
+        other_finding.code not in UNNAMED for other_finding in findings_by_subject[locate_finding(finding)]
     )
 
 
@@ -194,27 +194,27 @@ _EXPLAINED = frozenset(
 
 def _find_cause(
     finding: Finding,
-    findings_by_thing: dict[Dependency, list[Finding]],
+    findings_by_subject: dict[Dependency, list[Finding]],
     needs: Needs,
     causes: dict[str, str],
     *,
     has_last_resort: bool,
 ) -> Finding | None:
     if finding.code == "WL-ZERO":  # the same hand may have changed other fields of the workload
-        return next((one for one in findings_by_thing[locate_finding(finding)] if one.code == "CHANGED"), None)
+        return next((one for one in findings_by_subject[locate_finding(finding)] if one.code == "CHANGED"), None)
     if finding.code in BY_HAND or finding.code in LAST_RESORT or finding.code == "EXPOSED":
         return None
-    cause = _search_cause(finding, findings_by_thing, needs, causes, is_last=False)
+    cause = _search_cause(finding, findings_by_subject, needs, causes, is_last=False)
     names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
     is_explainable = finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server
     if cause is None and has_last_resort and is_explainable:
-        cause = _search_cause(finding, findings_by_thing, needs, causes, is_last=True)
+        cause = _search_cause(finding, findings_by_subject, needs, causes, is_last=True)
     return cause
 
 
 def _search_cause(
     finding: Finding,
-    findings_by_thing: dict[Dependency, list[Finding]],
+    findings_by_subject: dict[Dependency, list[Finding]],
     needs: Needs,
     causes: dict[str, str],
     *,
@@ -222,7 +222,7 @@ def _search_cause(
 ) -> Finding | None:
     """Search the closest cause among the findings of last resort, or among all others."""
     here = locate_finding(finding)
-    for candidate in findings_by_thing[here]:
+    for candidate in findings_by_subject[here]:
         if (
             candidate.id != finding.id
             and (candidate.code in LAST_RESORT) == is_last
@@ -233,17 +233,17 @@ def _search_cause(
     ignores_nodes = BY_CODE[finding.code].group in _SAID and finding.code not in _CUT_OFF
     first = _possible_causes(finding, here, needs)
     if finding.code in _OWN:
-        first = takewhile(lambda thing: thing.kind != "Ledger", first)
-    queue = deque([(thing, 1) for thing in first])
-    visited_things = {here}
+        first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
+    queue = deque([(dependency, 1) for dependency in first])
+    visited = {here}
     while queue:
-        thing, far = queue.popleft()
-        if thing in visited_things:
+        dependency, far = queue.popleft()
+        if dependency in visited:
             continue
-        visited_things.add(thing)
-        if thing.kind == "Node" and ignores_nodes:
+        visited.add(dependency)
+        if dependency.kind == "Node" and ignores_nodes:
             continue
-        for candidate in findings_by_thing.get(thing, ()):
+        for candidate in findings_by_subject.get(dependency, ()):
             if (
                 candidate.id != finding.id
                 and (candidate.code in LAST_RESORT) == is_last
@@ -254,7 +254,7 @@ def _search_cause(
             ):
                 return candidate
         if far < _FAR:
-            queue.extend((further, far + 1) for further in needs.of(thing))
+            queue.extend((further, far + 1) for further in needs.of(dependency))
     return None
 
 

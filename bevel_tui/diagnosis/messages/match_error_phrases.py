@@ -100,7 +100,9 @@ def derive_option(complaint: Complaint) -> Remedy | None:
     """Return where to remove an option that the program does not know, or to correct its value."""
     settings = complaint.settings
     for statement in load_table("options"):
-        if (what := _find_thing(statement, complaint.text)) and "tcp://" not in complaint.text:  # a Service's variable
+        if (
+            what := _find_subject(statement, complaint.text)
+        ) and "tcp://" not in complaint.text:  # a Service's variable
             return Remedy(statement.remedies["other"].fill(what=what, settings=settings.text), settings.command)
     return None
 
@@ -134,7 +136,7 @@ def unify_numbers(text: str) -> str:
 
 def states_problem(text: str) -> bool:
     """Whether a line states a problem of a thing that it names."""
-    return any(_find_thing(statement, text) for statement in load_table("options")) or bool(find_statements(text))
+    return any(_find_subject(statement, text) for statement in load_table("options")) or bool(find_statements(text))
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message
@@ -146,7 +148,7 @@ def find_statements(message: str) -> tuple[tuple[Entry, str], ...]:
     statements: list[tuple[Entry, str]] = []
     for clause, context in _list_clauses(message):
         if not _LEDGER.search(context):
-            statements += [(each, what) for each in load_table("statements") if (what := _find_thing(each, clause))]
+            statements += [(each, what) for each in load_table("statements") if (what := _find_subject(each, clause))]
     return tuple((each, what) for each, what in statements if not _is_explained_symptom(each, message))
 
 
@@ -183,7 +185,7 @@ def has_unexplained_words(match: re.Match[str], paraphrase: str) -> bool:
     return not set(_WORD.findall(ending.lower())) <= set(_WORD.findall(f"{match[0]} {paraphrase}".lower()))
 
 
-def _find_thing(statement: Entry, clause: str) -> str:
+def _find_subject(statement: Entry, clause: str) -> str:
     match = statement.search(clause)
     return (
         re.sub(r"[\"'`()\[\]]", "", match["what"]).replace(" nor ", " or ").replace(": ", " ").strip(" .,:(){}")

@@ -104,17 +104,18 @@ def _describe_source(complaint: Complaint, path: str, mount: Mapping[str, Any], 
         if field not in volume:
             continue
         source = str(volume[field].get(name_field))
-        look = kubectl(place, f"describe {kind.lower()} {quoted(source)}")
+        inspect_command = kubectl(place, f"describe {kind.lower()} {quoted(source)}")
         if complaint.cluster.knows(kind) and complaint.cluster.find(kind, place, source) is None:
             return Remedy(
-                f"{path} comes from {kind} {source}, which does not exist. Deploy the release that creates it.", look
+                f"{path} comes from {kind} {source}, which does not exist. Deploy the release that creates it.",
+                inspect_command,
             )
         asked = f"it must have the key {key}" if key else "check its keys"
         return Remedy(
             f"{path} comes from {kind} {source}: {asked}. {complaint.settings.text}"
             if kind == "ConfigMap"
             else f"{path} comes from {kind} {source}: {asked}. If the key existed before, restore it from a backup.",
-            look,
+            inspect_command,
         )
     if "persistentVolumeClaim" in volume:
         claim = volume["persistentVolumeClaim"].get("claimName")

@@ -50,7 +50,7 @@ def _certificate_finding(
     secret_namespace, _, secret = certificate.place.partition("/")
     document = next((network.document for network in snapshot.networks if network.name == certificate.network), "")
     vault = _VAULT.search(document) is not None
-    look = kubectl(secret_namespace, f"get secret {secret}")
+    inspect_command = kubectl(secret_namespace, f"get secret {secret}")
     return make_finding(
         code,
         certificate.cluster,
@@ -59,7 +59,9 @@ def _certificate_finding(
         cause.format(secret=secret),
         renewal_remedy(certificate, vault=vault),
         where=secret_namespace,
-        command=bevel_tui_command(certificate.network, "renew ") if can_renew(certificate, vault=vault) else look,
+        command=bevel_tui_command(certificate.network, "renew ")
+        if can_renew(certificate, vault=vault)
+        else inspect_command,
         evidence=[f"{format_day(c.not_after)} {c.place.partition('/')[2]}, {c.key}: {c.subject}" for c in certificates][
             :_LISTED
         ],

@@ -126,21 +126,21 @@ class Needs:
             for change in cluster.changed
         ]
 
-    def of(self, thing: Dependency) -> Iterator[Dependency]:
-        """The direct dependencies of `thing`, the closest first."""
-        cluster = self._clusters.get(thing.cluster)
-        if thing.kind == "Host":
-            yield from self._needs_of_host(thing)
-        elif thing.kind == "Release":
-            yield from self._needs_of_release(thing)
-        elif cluster is not None and thing.kind == "Domain":
-            yield from self._needs_of_domain(cluster, thing)
-        elif cluster is not None and thing.kind not in {"Cluster", "Vault", "Domain", "Ledger"}:
-            yield from self._needs_of_object(cluster, thing)
-        elif thing.kind == "Ledger":
-            yield from self._needs_of_ledger(thing)
-        if thing.kind != "Cluster":
-            yield Dependency(thing.cluster, "Cluster", "", thing.cluster)
+    def of(self, subject: Dependency) -> Iterator[Dependency]:
+        """The direct dependencies of `subject`, the closest first."""
+        cluster = self._clusters.get(subject.cluster)
+        if subject.kind == "Host":
+            yield from self._needs_of_host(subject)
+        elif subject.kind == "Release":
+            yield from self._needs_of_release(subject)
+        elif cluster is not None and subject.kind == "Domain":
+            yield from self._needs_of_domain(cluster, subject)
+        elif cluster is not None and subject.kind not in {"Cluster", "Vault", "Domain", "Ledger"}:
+            yield from self._needs_of_object(cluster, subject)
+        elif subject.kind == "Ledger":
+            yield from self._needs_of_ledger(subject)
+        if subject.kind != "Cluster":
+            yield Dependency(subject.cluster, "Cluster", "", subject.cluster)
 
     def list_data_sources(self, cluster_name: str, place: str | None, messages: Iterable[str]) -> Iterator[Dependency]:
         """The snapshots from which a storage driver cannot restore a volume, according to its messages."""
@@ -162,12 +162,12 @@ class Needs:
         for deployment in filter(is_name_server, cluster.of("Deployment") if cluster is not None else ()):
             yield Dependency(cluster_name, "Deployment", "kube-system", get_name(deployment))
 
-    def list_ledger_pods(self, thing: Dependency) -> Iterator[Dependency]:
+    def list_ledger_pods(self, subject: Dependency) -> Iterator[Dependency]:
         """The pods in which a ledger node runs. Empty for other things."""
-        if thing.kind != "Ledger":
+        if subject.kind != "Ledger":
             return
-        for cluster, service in list_node_services(self.snapshot, thing):
-            place = thing._replace(namespace=get_namespace(service) or "")
+        for cluster, service in list_node_services(self.snapshot, subject):
+            place = subject._replace(namespace=get_namespace(service) or "")
             yield from self._selected_pods(cluster, place, get_spec(service).get("selector"))
 
     def is_ledger_pod(self, pod: Dependency) -> bool:
@@ -178,99 +178,103 @@ class Needs:
 
     # ------------------------------------------------------------ objects
 
-    def _needs_of_object(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
-        obj = cluster.find(thing.kind, thing.namespace or None, thing.name)
-        for program in list_programs(cluster, f"{thing.kind}/{thing.namespace}/{thing.name}"):
-            yield from self._locate_program(cluster, thing, obj, program)
-        yield from self._find_related_objects(cluster, thing)
-        yield from self._find_issuers(cluster, thing)
+    def _needs_of_object(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
+        obj = cluster.find(subject.kind, subject.namespace or None, subject.name)
+        for program in list_programs(cluster, f"{subject.kind}/{subject.namespace}/{subject.name}"):
+            yield from self._locate_program(cluster, subject, obj, program)
+        yield from self._find_related_objects(cluster, subject)
+        yield from self._find_issuers(cluster, subject)
         if obj is None:
-            yield from self._find_secret_definitions(cluster, thing)
-            yield from self._steps_that_create(thing)
-            yield from self._find_kustomizations(cluster, thing)
-        elif thing.kind == "ExternalSecret" and (store := find_store(obj)):
-            yield Dependency(thing.cluster, store.kind, store.namespace or "", store.name)
-        elif thing.kind == "HelmRelease":
+            yield from self._find_secret_definitions(cluster, subject)
+            yield from self._steps_that_create(subject)
+            yield from self._find_kustomizations(cluster, subject)
+        elif subject.kind == "ExternalSecret" and (store := find_store(obj)):
+            yield Dependency(subject.cluster, store.kind, store.namespace or "", store.name)
+        elif subject.kind == "HelmRelease":
             yield from self._find_rejected_update(cluster, obj)
-        elif thing.kind == "Pod":
+        elif subject.kind == "Pod":
             yield from self._needs_of_pod(cluster, obj)
-        elif thing.kind in WORKLOADS:
+        elif subject.kind in WORKLOADS:
             account = get_spec(obj).get("serviceAccountName")
-            if account and cluster.find("ServiceAccount", thing.namespace, str(account)) is None:
-                yield thing._replace(kind="ServiceAccount", name=str(account))
-            yield from self._pods_of(cluster, thing)
-            if not cluster.covers(thing.namespace):  # snapshots omit ReplicaSets of the cluster's own programs
-                yield from self._selected_pods(cluster, thing, (get_spec(obj).get("selector") or {}).get("matchLabels"))
-        elif thing.kind == "Service":
+            if account and cluster.find("ServiceAccount", subject.namespace, str(account)) is None:
+                yield subject._replace(kind="ServiceAccount", name=str(account))
+            yield from self._pods_of(cluster, subject)
+            if not cluster.covers(subject.namespace):  # snapshots omit ReplicaSets of the cluster's own programs
+                yield from self._selected_pods(
+                    cluster, subject, (get_spec(obj).get("selector") or {}).get("matchLabels")
+                )
+        elif subject.kind == "Service":
             selector = get_spec(obj).get("selector") or {}
-            yield from self._selected_pods(cluster, thing, selector)
+            yield from self._selected_pods(cluster, subject, selector)
             if selector:
-                workloads = list(self._workloads_behind(cluster, thing, selector))
+                workloads = list(self._workloads_behind(cluster, subject, selector))
                 yield from workloads
-                yield from self._missing_workloads(cluster, thing)
+                yield from self._missing_workloads(cluster, subject)
                 if not workloads:  # Helm creates a Service before its workload, which the API server may then reject
-                    yield thing._replace(kind="Release")
-        elif thing.kind == "PersistentVolumeClaim":
+                    yield subject._replace(kind="Release")
+        elif subject.kind == "PersistentVolumeClaim":
             for helper in find_failed_helpers(cluster, obj):
-                yield Dependency(thing.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
+                yield Dependency(subject.cluster, "Pod", get_namespace(helper) or "", get_name(helper))
             class_name = get_spec(obj).get("storageClassName")
             if class_name:
-                yield Dependency(thing.cluster, "StorageClass", "", str(class_name))
-        elif thing.kind in ROUTE_KINDS:
+                yield Dependency(subject.cluster, "StorageClass", "", str(class_name))
+        elif subject.kind in ROUTE_KINDS:
             if class_name := get_spec(obj).get("ingressClassName"):
-                yield Dependency(thing.cluster, "IngressClass", "", str(class_name))
-            for service in list_backend_services(obj, thing.kind):
+                yield Dependency(subject.cluster, "IngressClass", "", str(class_name))
+            for service in list_backend_services(obj, subject.kind):
                 service_namespace, _, service_name = service.partition("/")
-                yield thing._replace(kind="Service", namespace=service_namespace, name=service_name)
-            for entry in get_spec(obj).get("tls") or () if thing.kind == "Ingress" else ():
-                secret = thing._replace(kind="Secret", name=str(entry.get("secretName")))
+                yield subject._replace(kind="Service", namespace=service_namespace, name=service_name)
+            for entry in get_spec(obj).get("tls") or () if subject.kind == "Ingress" else ():
+                secret = subject._replace(kind="Secret", name=str(entry.get("secretName")))
                 yield from self._find_related_objects(cluster, secret)
-        if thing.namespace:
-            yield Dependency(thing.cluster, "Namespace", "", thing.namespace)
+        if subject.namespace:
+            yield Dependency(subject.cluster, "Namespace", "", subject.namespace)
 
     def _locate_program(
-        self, cluster: ClusterSnapshot, thing: Dependency, obj: Object | None, program: AwaitedProgram
+        self, cluster: ClusterSnapshot, subject: Dependency, obj: Object | None, program: AwaitedProgram
     ) -> Iterator[Dependency]:
         """The program for which an object waits. Of a network plugin, which runs on every node, only the pod on the same
         node."""
         if program.role == "autoscaler" and not _owes_node(cluster, program, obj or {}):
             return  # its other problems are not the cause
-        node = thing.name if thing.kind == "Node" else get_spec(obj or {}).get("nodeName")
+        node = subject.name if subject.kind == "Node" else get_spec(obj or {}).get("nodeName")
         for key in program.workloads:
-            workload = parse_key(thing.cluster, key)
+            workload = parse_key(subject.cluster, key)
             if workload.kind != "DaemonSet" or not node:
                 yield workload
                 continue
-            for pod_thing in self._needs_of_object(cluster, workload):
-                pod = cluster.find("Pod", pod_thing.namespace, pod_thing.name) if pod_thing.kind == "Pod" else None
+            for pod_subject in self._needs_of_object(cluster, workload):
+                pod = (
+                    cluster.find("Pod", pod_subject.namespace, pod_subject.name) if pod_subject.kind == "Pod" else None
+                )
                 if pod is None or get_spec(pod).get("nodeName") != node:
                     continue
                 # the failure of a mount already quotes the log of its running driver
                 if program.role != "mounts" or not has_ready_condition(pod):
-                    yield pod_thing
+                    yield pod_subject
 
-    def _find_related_objects(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _find_related_objects(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         """The objects of RELATED kinds that belong to an object, or that create a Secret."""
         for kind in RELATED:
             for obj in cluster.of(kind):
-                is_secret = thing.kind == "Secret" and get_spec(obj).get("secretName") == thing.name
-                if get_namespace(obj) == (thing.namespace or None) and (
-                    is_secret or find_owner(obj) == (thing.kind, thing.name)
+                is_secret = subject.kind == "Secret" and get_spec(obj).get("secretName") == subject.name
+                if get_namespace(obj) == (subject.namespace or None) and (
+                    is_secret or find_owner(obj) == (subject.kind, subject.name)
                 ):
-                    yield thing._replace(kind=kind, name=get_name(obj))
+                    yield subject._replace(kind=kind, name=get_name(obj))
 
-    def _find_secret_definitions(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _find_secret_definitions(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         """The objects from which an operator should create a missing Secret."""
         for kind in SECRET_DEFINITIONS:
             for definition in cluster.of(kind):
-                if identify_secret(definition) == f"{thing.kind}/{thing.namespace}/{thing.name}":
-                    yield thing._replace(kind=kind, name=get_name(definition))
+                if identify_secret(definition) == f"{subject.kind}/{subject.namespace}/{subject.name}":
+                    yield subject._replace(kind=kind, name=get_name(definition))
 
-    def _find_kustomizations(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _find_kustomizations(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         """The Kustomizations that may have a missing Secret or ConfigMap."""
-        for obj in cluster.of("Kustomization") if thing.kind in {"Secret", "ConfigMap"} else ():
-            if find_target_namespace(obj) == thing.namespace:
-                yield Dependency(thing.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
+        for obj in cluster.of("Kustomization") if subject.kind in {"Secret", "ConfigMap"} else ():
+            if find_target_namespace(obj) == subject.namespace:
+                yield Dependency(subject.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
 
     def _find_rejected_update(self, cluster: ClusterSnapshot, release: Object) -> Iterator[Dependency]:
         """The Kustomization whose error names a HelmRelease, so that the release lacks its newest changes."""
@@ -279,18 +283,18 @@ class Needs:
             if mention in str((find_condition(obj, "Ready") or {}).get("message")):
                 yield Dependency(cluster.cluster, "Kustomization", get_namespace(obj) or "", get_name(obj))
 
-    def _find_issuers(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _find_issuers(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         """The issuers of a certificate."""
-        for kind in ISSUERS if thing.kind in {"Certificate", "CertificateRequest"} else ():
+        for kind in ISSUERS if subject.kind in {"Certificate", "CertificateRequest"} else ():
             for issuer in cluster.of(kind):
-                yield Dependency(thing.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
+                yield Dependency(subject.cluster, kind, get_namespace(issuer) or "", get_name(issuer))
 
     def _selected_pods(
-        self, cluster: ClusterSnapshot, thing: Dependency, selector: Mapping[str, str] | None
+        self, cluster: ClusterSnapshot, subject: Dependency, selector: Mapping[str, str] | None
     ) -> Iterator[Dependency]:
         """The pods in the same namespace that match the selector."""
-        for pod in find_selected(cluster, "Pod", thing.namespace, selector or {}):
-            yield thing._replace(kind="Pod", name=get_name(pod))
+        for pod in find_selected(cluster, "Pod", subject.namespace, selector or {}):
+            yield subject._replace(kind="Pod", name=get_name(pod))
 
     def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Object) -> Iterator[Dependency]:
         here = Dependency(cluster.cluster, "", get_namespace(pod) or "", "")
@@ -316,12 +320,12 @@ class Needs:
         """The pod's workload and mounted objects, if they differ from their release."""
         if self._changed:
             read = {*list_mounted_objects(pod), workload_of(cluster, pod, "Pod")}
-            for thing, _ in self._changed:
-                if (thing.cluster, thing.namespace) == (here.cluster, here.namespace) and (
-                    thing.kind,
-                    thing.name,
+            for subject, _ in self._changed:
+                if (subject.cluster, subject.namespace) == (here.cluster, here.namespace) and (
+                    subject.kind,
+                    subject.name,
                 ) in read:
-                    yield thing
+                    yield subject
 
     def _missing_job_results(self, cluster: ClusterSnapshot, here: Dependency, pod: Object) -> Iterator[Dependency]:
         """Missing objects that the Jobs of a pod's release, or of those before it, should have created. Bevel's init containers wait for them
@@ -344,7 +348,7 @@ class Needs:
                 ):
                     yield product
 
-    def _pods_of(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _pods_of(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         if self._pods is None:
             self._pods = {}
             for each_cluster in self.snapshot.clusters:
@@ -354,23 +358,23 @@ class Needs:
                         if above is not None:
                             key = (each_cluster.cluster, above[0], get_namespace(obj) or "", above[1])
                             self._pods.setdefault(key, []).append(obj)
-        for obj in self._pods.get((thing.cluster, thing.kind, thing.namespace, thing.name), ()):
+        for obj in self._pods.get((subject.cluster, subject.kind, subject.namespace, subject.name), ()):
             kind = "Pod" if "containers" in get_spec(obj) else "ReplicaSet"
-            yield thing._replace(kind=kind, name=get_name(obj))
+            yield subject._replace(kind=kind, name=get_name(obj))
 
     def _workloads_behind(
-        self, cluster: ClusterSnapshot, thing: Dependency, selector: Mapping[str, str]
+        self, cluster: ClusterSnapshot, subject: Dependency, selector: Mapping[str, str]
     ) -> Iterator[Dependency]:
         """The workloads whose pods a Service selects, even if they have no pods."""
         for kind in ("StatefulSet", "Deployment", "DaemonSet"):
-            for obj in find_selected(cluster, kind, thing.namespace, selector):
-                yield thing._replace(kind=kind, name=get_name(obj))
+            for obj in find_selected(cluster, kind, subject.namespace, selector):
+                yield subject._replace(kind=kind, name=get_name(obj))
 
-    def _missing_workloads(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _missing_workloads(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         """Missing workloads that the plan lists in the same release as a Service."""
-        for _, step in self._index_plan().get((thing.cluster, f"Service/{thing.namespace}/{thing.name}"), ()):
+        for _, step in self._index_plan().get((subject.cluster, f"Service/{subject.namespace}/{subject.name}"), ()):
             for key in step.renders:
-                planned_object = parse_key(thing.cluster, key)
+                planned_object = parse_key(subject.cluster, key)
                 if (
                     planned_object.kind in WORKLOADS
                     and cluster.find(planned_object.kind, planned_object.namespace, planned_object.name) is None
@@ -391,12 +395,12 @@ class Needs:
                         self._makers.setdefault((step.cluster, key), []).append((network, step))
         return self._makers
 
-    def _steps_that_create(self, thing: Dependency) -> Iterator[Dependency]:
+    def _steps_that_create(self, subject: Dependency) -> Iterator[Dependency]:
         """The step that should have created a missing object. Not for rendered objects of installed releases, because
         these were deleted later."""
-        key = f"{thing.kind}/{thing.namespace}/{thing.name}"
-        for network, step in self._index_plan().get((thing.cluster, key), ()):
-            if thing.kind == "Job" or key not in step.renders or not self._is_installed(step):
+        key = f"{subject.kind}/{subject.namespace}/{subject.name}"
+        for network, step in self._index_plan().get((subject.cluster, key), ()):
+            if subject.kind == "Job" or key not in step.renders or not self._is_installed(step):
                 yield from self._step(network, step)
 
     def _is_installed(self, step: SnapshotStep) -> bool:
@@ -436,10 +440,10 @@ class Needs:
             else:
                 waiting += network_and_step[1].needs
 
-    def _needs_of_release(self, thing: Dependency) -> Iterator[Dependency]:
+    def _needs_of_release(self, subject: Dependency) -> Iterator[Dependency]:
         self._index_plan()
-        yield from self._find_flux_release(thing.cluster, thing.namespace, thing.name)
-        network_and_step = self._releases.get((thing.cluster, thing.namespace, thing.name))
+        yield from self._find_flux_release(subject.cluster, subject.namespace, subject.name)
+        network_and_step = self._releases.get((subject.cluster, subject.namespace, subject.name))
         if network_and_step is None:
             return
         network, step = network_and_step
@@ -471,18 +475,18 @@ class Needs:
 
     # ------------------------------------------------------------ addresses
 
-    def _needs_of_host(self, thing: Dependency) -> Iterator[Dependency]:
+    def _needs_of_host(self, subject: Dependency) -> Iterator[Dependency]:
         """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
         self._index_plan()
         for network in self.snapshot.networks:
             for endpoint in network.endpoints:
-                is_local_address = thing.cluster == endpoint.cluster and is_address(thing.name.partition(":")[0])
+                is_local_address = subject.cluster == endpoint.cluster and is_address(subject.name.partition(":")[0])
                 if not (
-                    thing.name in {endpoint.host, endpoint.id, f"{endpoint.host}:{endpoint.port}"}
-                    or (is_local_address and thing.name.endswith(f":{endpoint.port}"))
+                    subject.name in {endpoint.host, endpoint.id, f"{endpoint.host}:{endpoint.port}"}
+                    or (is_local_address and subject.name.endswith(f":{endpoint.port}"))
                 ):
                     continue
-                if not is_local_address and (endpoint.cluster, endpoint.host) != (thing.cluster, thing.name):
+                if not is_local_address and (endpoint.cluster, endpoint.host) != (subject.cluster, subject.name):
                     yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
                 domain = network.domains.get(endpoint.cluster)
                 if domain:
@@ -514,13 +518,13 @@ class Needs:
         if cluster is None or not self._is_installed(step):
             return []
         missing = [
-            thing
-            for thing in (parse_key(step.cluster, key) for key in step.renders)
-            if thing.kind != "Job"
-            and cluster.knows(thing.kind)
-            and cluster.find(thing.kind, thing.namespace, thing.name) is None
+            subject
+            for subject in (parse_key(step.cluster, key) for key in step.renders)
+            if subject.kind != "Job"
+            and cluster.knows(subject.kind)
+            and cluster.find(subject.kind, subject.namespace, subject.name) is None
         ]
-        return missing if any(thing.kind in ROUTES for thing in missing) else []
+        return missing if any(subject.kind in ROUTES for subject in missing) else []
 
     def _claimants(self, endpoint: PlannedEndpoint) -> Iterator[Dependency]:
         """The Ingresses and Mappings with this host, after the gateway's Listeners."""
@@ -533,33 +537,33 @@ class Needs:
                 if has_port or endpoint.host in list_route_hosts(route, kind):
                     yield Dependency(endpoint.cluster, kind, get_namespace(route) or "", get_name(route))
 
-    def _needs_of_domain(self, cluster: ClusterSnapshot, thing: Dependency) -> Iterator[Dependency]:
+    def _needs_of_domain(self, cluster: ClusterSnapshot, subject: Dependency) -> Iterator[Dependency]:
         """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
         have no address, and the external-dns whose filter includes the domain."""
-        services = [service for service in cluster.of("Service") if _has_name_in(thing.name, announced(service))]
+        services = [service for service in cluster.of("Service") if _has_name_in(subject.name, announced(service))]
         for service in services:
-            yield Dependency(thing.cluster, "Service", get_namespace(service) or "", get_name(service))
+            yield Dependency(subject.cluster, "Service", get_namespace(service) or "", get_name(service))
         for route in () if services else cluster.of("Ingress"):
-            if _has_name_in(thing.name, list_route_hosts(route, "Ingress")) and not has_address(route):
-                yield Dependency(thing.cluster, "Ingress", get_namespace(route) or "", get_name(route))
-        for program in list_programs(cluster, f"Domain//{thing.name}"):
-            for workload in (parse_key(thing.cluster, key) for key in program.workloads):
+            if _has_name_in(subject.name, list_route_hosts(route, "Ingress")) and not has_address(route):
+                yield Dependency(subject.cluster, "Ingress", get_namespace(route) or "", get_name(route))
+        for program in list_programs(cluster, f"Domain//{subject.name}"):
+            for workload in (parse_key(subject.cluster, key) for key in program.workloads):
                 settings = read_scope_settings(cluster.find(workload.kind, workload.namespace, workload.name) or {})
-                if has_common_domain(thing.name, settings.get("--domain-filter", "")):
+                if has_common_domain(subject.name, settings.get("--domain-filter", "")):
                     yield workload
 
-    def _needs_of_ledger(self, thing: Dependency) -> Iterator[Dependency]:
+    def _needs_of_ledger(self, subject: Dependency) -> Iterator[Dependency]:
         """The pods and endpoints of a ledger's node and the programs that it waits for, then all others in its network."""
-        yield from self.list_ledger_pods(thing)
+        yield from self.list_ledger_pods(subject)
         for network in self.snapshot.networks:
-            own_endpoints = [e for e in network.endpoints if _is_endpoint_of(e, thing)]
+            own_endpoints = [e for e in network.endpoints if _is_endpoint_of(e, subject)]
             if not own_endpoints:
                 continue
             for endpoint in own_endpoints:
                 yield Dependency(endpoint.cluster, "Host", "", endpoint.host)
-            if cluster := self._clusters.get(thing.cluster):
-                for program in list_programs(cluster, f"Ledger/{thing.namespace}/{thing.name}"):
-                    yield from self._locate_program(cluster, thing, None, program)
+            if cluster := self._clusters.get(subject.cluster):
+                for program in list_programs(cluster, f"Ledger/{subject.namespace}/{subject.name}"):
+                    yield from self._locate_program(cluster, subject, None, program)
             for endpoint in network.endpoints:
                 if endpoint not in own_endpoints:
                     yield locate_node(self.snapshot, endpoint)

@@ -55,7 +55,7 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
             yield _failed_release_finding(snapshot, release, f"{helm} status {release.name}")
 
 
-def _failed_release_finding(snapshot: ClusterSnapshot, release: ReleaseState, look: str) -> Finding:
+def _failed_release_finding(snapshot: ClusterSnapshot, release: ReleaseState, inspect_command: str) -> Finding:
     """Report HELM-FAILED, with the cause from Helm's description. A new deployment repairs the release. Without other
     problems, the cause was temporary."""
     release_object = {"metadata": {"name": release.name, "namespace": release.namespace}}
@@ -65,7 +65,7 @@ def _failed_release_finding(snapshot: ClusterSnapshot, release: ReleaseState, lo
     first = explanation.command
     if _CONFLICT.search(release.description):
         first = f"({advise_rollback(release.name, release.namespace, release.revision)[1]})"
-    command = first or look
+    command = first or inspect_command
     passed = not first and _PASSING.search(release.description)
     if release.network and (passed or (first and find_effect(first) == "changes")):
         command = f"{first} && {bevel_tui_command(release.network)}".removeprefix(" && ")

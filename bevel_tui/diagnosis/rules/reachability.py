@@ -110,14 +110,16 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
     ]
     waiting = {name for is_begun, names in networks if not is_begun for name in names}
     waiting -= {name for is_begun, names in networks if is_begun for name in names}
-    things: dict[tuple[str, str, str, str | None, str], list[CheckResult]] = {}
+    results_by_subject: dict[tuple[str, str, str, str | None, str], list[CheckResult]] = {}
     for result in snapshot.checks:
         code = _finding_code(result)
         if code is not None and (result.cluster not in waiting or result.code in _LASTING):
-            things.setdefault((code, result.cluster, *_subject_of_check(snapshot, result, code)), []).append(result)
-    failing_clusters = {cluster for _, cluster, *_ in things}
+            results_by_subject.setdefault(
+                (code, result.cluster, *_subject_of_check(snapshot, result, code)), []
+            ).append(result)
+    failing_clusters = {cluster for _, cluster, *_ in results_by_subject}
     blocked_hosts = {cluster: _report_blocked_hosts(snapshot, cluster) for cluster in failing_clusters}
-    for (code, cluster, kind, object_namespace, name), results in things.items():
+    for (code, cluster, kind, object_namespace, name), results in results_by_subject.items():
         first = results[0]
         names = tuple(dict.fromkeys(result.target for result in results))
         subject = f"{len(names)} names under {name}" if kind == "Domain" and len(names) > 1 else first.target

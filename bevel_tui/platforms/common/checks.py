@@ -70,17 +70,17 @@ class HealthChecks(Protocol):
         """The questions for a pod in the endpoints' own cluster."""
         ...
 
-    def judge(self, look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+    def judge(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
         """One result for each node. `others` is the number of other nodes in the network."""
         ...
 
-    def may_heal(self, look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+    def may_heal(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
         """Whether another attempt can help."""
         ...
 
     def compare(
         self,
-        looks: Iterable[PodReport],
+        reports: Iterable[PodReport],
         endpoints: Mapping[str, Sequence[Endpoint]],
         only: str,
         here: Iterable[CheckResult],

@@ -138,10 +138,10 @@ async def _prove_transaction(network: Network, sender: NodeInterface, readers: S
 async def _private_transaction(
     network: Network,
     nodes: Sequence[ReachedNode],
-    looks: Sequence[PodReport],
+    reports: Sequence[PodReport],
     endpoints: Mapping[str, Sequence[Endpoint]],
 ) -> CheckResult | None:
-    return await private_transaction.prove(network, nodes, looks, endpoints, _choose_timeout(network))
+    return await private_transaction.prove(network, nodes, reports, endpoints, _choose_timeout(network))
 
 
 # ---------------------------------------------------------------- requests of a pod

@@ -30,10 +30,10 @@ def _list_closed_nodes(endpoints: Iterable[Endpoint]) -> list[tuple[Endpoint, st
     return [(e, f"{e.administration.rpartition(':')[0]}.svc.cluster.local") for e in endpoints if e.administration]
 
 
-def _read_peers(look: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:
+def _read_peers(report: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:
     """Each node that has answered, its id, and the ids of its peers."""
     for endpoint, host in _list_closed_nodes(endpoints):
-        answers = () if look.probe_log is None else look.probe_log.answers(host, ADMINISTRATION_PORT)
+        answers = () if report.probe_log is None else report.probe_log.answers(host, ADMINISTRATION_PORT)
         if match := next(filter(None, map(_ANSWER.fullmatch, answers)), None):
             yield endpoint, match["own"], [peer for peer in match["peers"].split(",") if peer]
 
@@ -46,40 +46,43 @@ def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     return [*peer_questions, *tessera_peers_check.questions(endpoints)]
 
 
-def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Whether a manager is not ready, or a node is still dialling the other nodes of its cluster."""
-    answers = list(_read_peers(look, endpoints))
+    answers = list(_read_peers(report, endpoints))
     is_dialling = len(answers) > 1 and not all(is_majority(len(peers), len(answers) - 1) for *_, peers in answers)
-    return is_dialling or tessera_peers_check.may_heal(look, endpoints, others)
+    return is_dialling or tessera_peers_check.may_heal(report, endpoints, others)
 
 
 def compare(
-    looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
+    reports: Iterable[PodReport],
+    endpoints: Mapping[str, Sequence[Endpoint]],
+    only: str,
+    here: Iterable[CheckResult] = (),
 ) -> list[CheckResult]:
     """The missing peers of the closed nodes in cluster `only`, and the managers that do not know each other."""
-    looks, here = list(looks), list(here)
+    reports, here = list(reports), list(here)
     answers = [
         answer
-        for look in looks
-        for endpoint, own_id, peers in _read_peers(look, endpoints.get(look.cluster, ()))
-        for answer in _restate_answer(look, endpoint, own_id, peers)
+        for report in reports
+        for endpoint, own_id, peers in _read_peers(report, endpoints.get(report.cluster, ()))
+        for answer in _restate_answer(report, endpoint, own_id, peers)
     ]
     has_closed_nodes = any(answer.cluster == only for answer in answers)
     meshes = mesh([*here, *answers], only) if has_closed_nodes else []
     return [
         *(result.model_copy(update={"vantage": only}) for result in meshes),
-        *tessera_peers_check.compare(looks, endpoints, only, here),
+        *tessera_peers_check.compare(reports, endpoints, only, here),
     ]
 
 
-def _restate_answer(look: PodReport, endpoint: Endpoint, own_id: str, peers: Sequence[str]) -> Iterator[CheckResult]:
+def _restate_answer(report: PodReport, endpoint: Endpoint, own_id: str, peers: Sequence[str]) -> Iterator[CheckResult]:
     """The results that an open node would give to this machine."""
     name, _, namespace = endpoint.service.partition(":")[0].partition(".")
     # the proxy's image has Node.js, but no curl
     options = f"{{method:'POST',body:JSON.stringify({PEERS_REQUEST})}}"
     script = f"fetch('http://127.0.0.1:{ADMINISTRATION_PORT}',{options}).then(r=>r.text()).then(console.log)"
     request = f"node --eval {quoted(script)}"
-    command = f"{kubectl(look.context, namespace)} exec {name}-0 -c {CONTAINER} -- {request}"
+    command = f"{kubectl(report.context, namespace)} exec {name}-0 -c {CONTAINER} -- {request}"
     for check, facts in (("protocol", {NODE: own_id}), ("ledger-peers", {PEERS: " ".join(peers)})):
         yield CheckResult(
             id=check,

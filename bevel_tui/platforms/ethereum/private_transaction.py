@@ -120,11 +120,13 @@ def _parse_bytes(value: object) -> bytes | None:
 
 
 def find_members(
-    nodes: Sequence[ReachedNode], looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]]
+    nodes: Sequence[ReachedNode], reports: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]]
 ) -> list[PrivacyMember]:
     """The nodes that answer from here and whose transaction managers told a pod their keys."""
     managers_by_release = {
-        _make_release_key(m.endpoint): m for look in looks for m in managers(look, endpoints.get(look.cluster, ()))
+        _make_release_key(m.endpoint): m
+        for report in reports
+        for m in managers(report, endpoints.get(report.cluster, ()))
     }
     return [
         PrivacyMember(
@@ -153,7 +155,7 @@ def choose_parties(known: Sequence[PrivacyMember]) -> tuple[PrivacyMember, Priva
 async def prove(
     network: Network,
     nodes: Sequence[ReachedNode],
-    looks: Sequence[PodReport],
+    reports: Sequence[PodReport],
     endpoints: Mapping[str, Sequence[Endpoint]],
     patience: float,
 ) -> CheckResult | None:
@@ -161,13 +163,13 @@ async def prove(
     `skipped` if none can be sent, and None for a network without transaction managers."""
     if read_settings(network).transaction_manager == "none":
         return None
-    parties = choose_parties(find_members(nodes, looks, endpoints))
+    parties = choose_parties(find_members(nodes, reports, endpoints))
     if parties is not None:
         methods = BesuMethods() if network.platform.type == "besu" else QuorumMethods()
         return await prove_between(methods, *parties, patience)
     reason = "fewer than two organizations have a member whose node is reachable from this machine"
-    if not any(managers(look, endpoints.get(look.cluster, ())) for look in looks):
-        unasked = [look.skipped for look in looks if look.skipped]
+    if not any(managers(report, endpoints.get(report.cluster, ())) for report in reports):
+        unasked = [report.skipped for report in reports if report.skipped]
         reason = unasked[0] if unasked else "no pod could read the transaction managers' keys"
     return CheckResult(
         id=PRIVATE_TRANSACTION,

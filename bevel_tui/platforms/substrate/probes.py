@@ -32,15 +32,15 @@ def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     return [HostQuestion(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
-def judge(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+def judge(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
     """One result for each node. `others` is the number of other nodes in the network."""
-    return [_judge_node(look, endpoint, others) for endpoint in with_health(endpoints)]
+    return [_judge_node(report, endpoint, others) for endpoint in with_health(endpoints)]
 
 
-def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Whether a node is not healthy yet, so that another check is useful."""
-    waits = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(look, endpoints))
-    return waits or any(result.status in ("failed", "warning") for result in judge(look, endpoints, others))
+    waits = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(report, endpoints))
+    return waits or any(result.status in ("failed", "warning") for result in judge(report, endpoints, others))
 
 
 class FinalizedBlock(NamedTuple):
@@ -53,11 +53,11 @@ class FinalizedBlock(NamedTuple):
     first: str
 
 
-def _find_finalized_blocks(look: PodReport, endpoints: Sequence[Endpoint]) -> Iterator[FinalizedBlock]:
+def _find_finalized_blocks(report: PodReport, endpoints: Sequence[Endpoint]) -> Iterator[FinalizedBlock]:
     """The newest finalized blocks of all nodes that report them."""
     for endpoint in with_health(endpoints):
         host, port = health_address(endpoint)
-        for answer in look.probe_log.answers(host, port) if look.probe_log is not None else ():
+        for answer in report.probe_log.answers(host, port) if report.probe_log is not None else ():
             answer_fields = dict(part.split("=", 1) for part in answer.split(";")[1:] if "=" in part)
             if answer_fields.get("first"):
                 block_time = (
@@ -70,7 +70,7 @@ def _find_finalized_blocks(look: PodReport, endpoints: Sequence[Endpoint]) -> It
                     float(answer_fields.get("now") or 0.0),
                 )
                 yield FinalizedBlock(
-                    look.cluster,
+                    report.cluster,
                     f"http://{host}:{port}",
                     number,
                     max(answer_time - block_time, 0.0),
@@ -80,11 +80,14 @@ def _find_finalized_blocks(look: PodReport, endpoints: Sequence[Endpoint]) -> It
 
 
 def compare(
-    looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
+    reports: Iterable[PodReport],
+    endpoints: Mapping[str, Sequence[Endpoint]],
+    only: str,
+    here: Iterable[CheckResult] = (),
 ) -> list[CheckResult]:
     """Compare the finalized blocks of the nodes in cluster `only` with those of all others. Returns the problems, or
     else one result for all nodes. Empty if no node reports its blocks."""
-    nodes = [node for look in looks for node in _find_finalized_blocks(look, endpoints.get(look.cluster, ()))]
+    nodes = [node for report in reports for node in _find_finalized_blocks(report, endpoints.get(report.cluster, ()))]
     cluster_nodes = [node for node in nodes if node.cluster == only]
     if not cluster_nodes:
         return []
@@ -145,7 +148,7 @@ def _find_problem(node: FinalizedBlock, usual_genesis: str, front: FinalizedBloc
     )
 
 
-def _judge_node(look: PodReport, endpoint: Endpoint, others: int) -> CheckResult:
+def _judge_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResult:
     host, port = health_address(endpoint)
 
     def result(
@@ -153,13 +156,13 @@ def _judge_node(look: PodReport, endpoint: Endpoint, others: int) -> CheckResult
     ) -> CheckResult:
         return CheckResult(
             id=HEALTH, category="ledger", cluster=endpoint.cluster, target=f"http://{host}:{port}", status=status,
-            summary=summary, code=code, remedy=remedy, evidence=evidence, vantage=look.cluster,
-            command=_make_logs_command(look, endpoint) if code else None,
+            summary=summary, code=code, remedy=remedy, evidence=evidence, vantage=report.cluster,
+            command=_make_logs_command(report, endpoint) if code else None,
         )  # fmt: skip
 
-    if look.probe_log is None:
-        return result("skipped", f"not checked: {look.skipped}")
-    answers = look.probe_log.answers(host, port)
+    if report.probe_log is None:
+        return result("skipped", f"not checked: {report.skipped}")
+    answers = report.probe_log.answers(host, port)
     if answers and all(answer == NO_PROGRAM for answer in answers):
         return result("skipped", "not tested: the test pod's image does not include curl")
     node_health = next((health for health in map(_parse_health, answers) if health is not None), None)
@@ -200,6 +203,6 @@ def _parse_health(answer: str) -> tuple[int, bool] | None:
         return None
 
 
-def _make_logs_command(look: PodReport, endpoint: Endpoint) -> str:
+def _make_logs_command(report: PodReport, endpoint: Endpoint) -> str:
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
-    return f"{kubectl(look.context, namespace)} logs service/{name} --all-containers --tail=50"
+    return f"{kubectl(report.context, namespace)} logs service/{name} --all-containers --tail=50"

@@ -159,7 +159,7 @@ class PodReport:
 
 
 def judge(
-    looks: Sequence[PodReport],
+    reports: Sequence[PodReport],
     asked: Mapping[str, Sequence[HostQuestion]],
     here: Mapping[str, LocalResults],
     *,
@@ -171,90 +171,90 @@ def judge(
     All results are needed to find failures of a single cluster. `only` limits the output to one cluster.
     """
     troubles_by_path: dict[tuple[str, str], tuple[list[PodFailure], list[str]]] = {}
-    for look in looks:
-        if look.probe_log is not None:
+    for report in reports:
+        if report.probe_log is not None:
             for to, cluster_questions in asked.items():
                 if cluster_questions:
-                    troubles_by_path[look.cluster, to] = find_troubles(
-                        cluster_questions, look.probe_log, here.get(to, LocalResults())
+                    troubles_by_path[report.cluster, to] = find_troubles(
+                        cluster_questions, report.probe_log, here.get(to, LocalResults())
                     )
-    reported_looks = [look for look in looks if only is None or look.cluster == only]
+    selected_reports = [report for report in reports if only is None or report.cluster == only]
     paths = []
-    for look in reported_looks:
+    for report in selected_reports:
         for to, cluster_questions in asked.items():
             local = here.get(to, LocalResults())
-            path = _judge_path(look, to, troubles_by_path, looks, local)
-            if look.probe_log is not None:
-                facts = describe_hosts(cluster_questions, look.probe_log, local.ports, local.certificates)
+            path = _judge_path(report, to, troubles_by_path, reports, local)
+            if report.probe_log is not None:
+                facts = describe_hosts(cluster_questions, report.probe_log, local.ports, local.certificates)
                 path = path.model_copy(update={"facts": facts})
             paths.append(path)
-    return [*(_judge_pod(look) for look in reported_looks), *paths]
+    return [*(_judge_pod(report) for report in selected_reports), *paths]
 
 
-def may_heal(look: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
+def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
     """Whether another attempt can help: the pod has a failure that this machine does not have."""
-    if look.probe_log is None:
+    if report.probe_log is None:
         return False
     return any(
         trouble.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
         for to, cluster_questions in asked.items()
         if cluster_questions
-        for trouble in find_troubles(cluster_questions, look.probe_log, here.get(to, LocalResults()))[0]
+        for trouble in find_troubles(cluster_questions, report.probe_log, here.get(to, LocalResults()))[0]
     )
 
 
-def _judge_pod(look: PodReport) -> CheckResult:
-    target = f"a pod in namespace {look.namespace}" if look.namespace else "a pod"
-    evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in look.policies)
-    if look.probe_log is None:
+def _judge_pod(report: PodReport) -> CheckResult:
+    target = f"a pod in namespace {report.namespace}" if report.namespace else "a pod"
+    evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in report.policies)
+    if report.probe_log is None:
         return _new_result(
-            POD, look.cluster, target, "skipped", look.skipped, look, remedy=look.remedy, evidence=evidence
+            POD, report.cluster, target, "skipped", report.skipped, report, remedy=report.remedy, evidence=evidence
         )
-    summary = f"a pod in {look.cluster} tested every gateway"
-    return _new_result(POD, look.cluster, target, "ok", summary, look, evidence=evidence)
+    summary = f"a pod in {report.cluster} tested every gateway"
+    return _new_result(POD, report.cluster, target, "ok", summary, report, evidence=evidence)
 
 
 def _judge_path(
-    look: PodReport,
+    report: PodReport,
     to: str,
     troubles_by_path: Mapping[tuple[str, str], tuple[list[PodFailure], list[str]]],
-    looks: Sequence[PodReport],
+    reports: Sequence[PodReport],
     here: LocalResults,
 ) -> CheckResult:
-    target = f"{look.cluster} -> {to}"
-    if look.probe_log is None:
-        return _new_result(PATH, to, target, "skipped", f"not checked: {look.skipped}", look)
-    if (look.cluster, to) not in troubles_by_path:
+    target = f"{report.cluster} -> {to}"
+    if report.probe_log is None:
+        return _new_result(PATH, to, target, "skipped", f"not checked: {report.skipped}", report)
+    if (report.cluster, to) not in troubles_by_path:
         reason = here.problems[0].summary if here.problems else "the cluster exposes no endpoints"
-        return _new_result(PATH, to, target, "skipped", f"not checked: {reason}", look)
-    wrong, remarks = troubles_by_path[look.cluster, to]
+        return _new_result(PATH, to, target, "skipped", f"not checked: {reason}", report)
+    wrong, remarks = troubles_by_path[report.cluster, to]
     if not wrong:
         if remarks:
-            summary = f"pods in {look.cluster} can reach {to}, but at different addresses than this machine uses"
+            summary = f"pods in {report.cluster} can reach {to}, but at different addresses than this machine uses"
             return _new_result(
                 PATH,
                 to,
                 target,
                 "warning",
                 summary,
-                look,
+                report,
                 code="path-other-address",
                 evidence=tuple(remarks),
                 remedy="No action is needed if you use split-horizon DNS or a private load balancer. "
                 "Otherwise, correct the records for the cluster's resolver.",
             )
-        return _new_result(PATH, to, target, "ok", f"pods in {look.cluster} can reach the gateway in {to}", look)
+        return _new_result(PATH, to, target, "ok", f"pods in {report.cluster} can reach the gateway in {to}", report)
     sharing = [
-        other_look.cluster
-        for other_look in looks
-        if _has_same_troubles(wrong, troubles_by_path.get((other_look.cluster, to)))
+        other_report.cluster
+        for other_report in reports
+        if _has_same_troubles(wrong, troubles_by_path.get((other_report.cluster, to)))
     ]
-    pattern = _locate_failure(look.cluster, to, wrong, sharing, here)
+    pattern = _locate_failure(report.cluster, to, wrong, sharing, here)
     evidence = tuple(trouble.words for trouble in wrong)
     return _new_result(
-        PATH, to, target, "failed", _describe_failure(pattern, look.cluster, to, wrong, sharing), look,
-        code=f"path-{pattern}", evidence=(*evidence, *remarks), remedy=_choose_remedy(pattern, look, to, wrong),
-        command=_choose_command(pattern, look, wrong),
+        PATH, to, target, "failed", _describe_failure(pattern, report.cluster, to, wrong, sharing), report,
+        code=f"path-{pattern}", evidence=(*evidence, *remarks), remedy=_choose_remedy(pattern, report, to, wrong),
+        command=_choose_command(pattern, report, wrong),
     )  # fmt: skip
 
 
@@ -300,7 +300,7 @@ def _describe_failure(
     return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
-def _choose_remedy(pattern: Pattern, look: PodReport, to: str, wrong: Sequence[PodFailure]) -> str:
+def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence[PodFailure]) -> str:
     kinds = {trouble.key.partition(" ")[0] for trouble in wrong}
     if pattern == "everywhere":
         return f"First fix the problems that prevent this machine from reaching {to}."
@@ -313,33 +313,35 @@ def _choose_remedy(pattern: Pattern, look: PodReport, to: str, wrong: Sequence[P
     unresolved_hosts = [trouble.key.partition(" ")[2] for trouble in wrong if trouble.key.startswith("name ")]
     domain = next(filter(None, map(address_names.find_domain, unresolved_hosts)), None)
     if domain is not None:
-        return f"The resolver in {look.cluster} returns no address. {address_names.advise_resolution(domain)}"
+        return f"The resolver in {report.cluster} returns no address. {address_names.advise_resolution(domain)}"
     if kinds & {"name", "address"}:
         return (
-            f"The resolver in {look.cluster} returns different answers: "
+            f"The resolver in {report.cluster} returns different answers: "
             "check the CoreDNS Corefile (forward, stub domains) and the private zones of the cluster's network."
         )
     if kinds == {"slow"}:
         return (
-            f"Run the check again. If the problem persists, check the load on {to}'s gateway and on the nodes in {look.cluster}, "
+            f"Run the check again. If the problem persists, check the load on {to}'s gateway and on the nodes in {report.cluster}, "
             "or increase probe.timeout in the preset."
         )
     if "tls" in kinds and "tcp" not in kinds:
-        return f"A proxy or a service mesh egress gateway between {look.cluster} and {to} is responding instead of the gateway."
-    if look.policies:
-        return f"Update NetworkPolicy {', '.join(look.policies)} to allow connections from pods in {look.cluster} to the gateway."
-    return f"Allow connections from the nodes in {look.cluster} to {to}: check egress rules, security groups, and the firewall in front of {to}."
+        return f"A proxy or a service mesh egress gateway between {report.cluster} and {to} is responding instead of the gateway."
+    if report.policies:
+        return f"Update NetworkPolicy {', '.join(report.policies)} to allow connections from pods in {report.cluster} to the gateway."
+    return f"Allow connections from the nodes in {report.cluster} to {to}: check egress rules, security groups, and the firewall in front of {to}."
 
 
-def _choose_command(pattern: Pattern, look: PodReport, wrong: Sequence[PodFailure]) -> str | None:
+def _choose_command(pattern: Pattern, report: PodReport, wrong: Sequence[PodFailure]) -> str | None:
     if pattern == "everywhere":
         return None
-    if look.policies and pattern == "inside":
-        return f"{kubectl(look.context, look.namespace)} describe networkpolicy {' '.join(look.policies)}"
+    if report.policies and pattern == "inside":
+        return f"{kubectl(report.context, report.namespace)} describe networkpolicy {' '.join(report.policies)}"
     if pattern == "inside" and any(trouble.key.partition(" ")[0] in ("name", "address") for trouble in wrong):
-        return f"{kubectl(look.context, 'kube-system')} get configmap coredns -o yaml"
+        return f"{kubectl(report.context, 'kube-system')} get configmap coredns -o yaml"
     return (
-        f"{kubectl(look.context, look.namespace)} get networkpolicy" if pattern == "inside" and look.namespace else None
+        f"{kubectl(report.context, report.namespace)} get networkpolicy"
+        if pattern == "inside" and report.namespace
+        else None
     )
 
 
@@ -349,7 +351,7 @@ def _new_result(
     target: str,
     status: CheckStatus,
     summary: str,
-    look: PodReport,
+    report: PodReport,
     *,
     code: str | None = None,
     evidence: tuple[str, ...] = (),
@@ -367,6 +369,6 @@ def _new_result(
         evidence=evidence,
         remedy=remedy,
         command=command,
-        duration=round(look.took, 6) if id == POD else 0.0,
-        vantage=look.cluster,
+        duration=round(report.took, 6) if id == POD else 0.0,
+        vantage=report.cluster,
     )

@@ -58,14 +58,14 @@ def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[HostQues
     return [HostQuestion(e.host, (("tcp", e.port), *_extra_tries(e, probes))) for e in endpoints if not e.exposed]
 
 
-def judge(look: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
+def judge(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
     """One result for each endpoint without a route through a gateway."""
-    return [_judge_endpoint(look, endpoint, probes) for endpoint in endpoints if not endpoint.exposed]
+    return [_judge_endpoint(report, endpoint, probes) for endpoint in endpoints if not endpoint.exposed]
 
 
-def may_heal(look: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
+def may_heal(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
     """Whether another attempt can help: a component does not answer yet."""
-    return any(result.status == "failed" for result in judge(look, endpoints, probes))
+    return any(result.status == "failed" for result in judge(report, endpoints, probes))
 
 
 def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int], ...]:
@@ -75,37 +75,39 @@ def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int]
     return ((probe.tries, endpoint.port),) if probe is not None else ()
 
 
-def _judge_endpoint(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
+def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
     verdict = (
-        AnswerVerdict("skipped", f"not checked: {look.skipped}")
-        if look.probe_log is None
-        else _read_answers(look, endpoint, probes)
+        AnswerVerdict("skipped", f"not checked: {report.skipped}")
+        if report.probe_log is None
+        else _read_answers(report, endpoint, probes)
     )
     remedy = None
     if verdict.status == "warning":
-        remedy = f"Allow connections from pods in namespace {look.namespace} to the Service, or test from another pod."
+        remedy = (
+            f"Allow connections from pods in namespace {report.namespace} to the Service, or test from another pod."
+        )
     elif verdict.status == "failed":
         remedy = "Check whether the pods behind the Service are ready, and read their logs."
     space = endpoint.service.partition(":")[0].partition(".")[2]
     return CheckResult(
         id="protocol", category="ledger", cluster=endpoint.cluster, target=f"{endpoint.url} ({endpoint.service})",
         status=verdict.status, summary=verdict.summary, code=verdict.code, remedy=remedy, evidence=verdict.evidence,
-        vantage=look.cluster, command=f"{kubectl(look.context, space)} get pods,endpointslices" if remedy else None,
+        vantage=report.cluster, command=f"{kubectl(report.context, space)} get pods,endpointslices" if remedy else None,
     )  # fmt: skip
 
 
-def _read_answers(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
-    host, port, probe_log = endpoint.host, endpoint.port, look.probe_log
+def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
+    host, port, probe_log = endpoint.host, endpoint.port, report.probe_log
     service_and_port = f"{endpoint.service.partition('.')[0]}:{port}"
     if probe_log is None or not probe_log.names.get(host):
-        return AnswerVerdict("failed", f"pods in {look.cluster} cannot resolve {host}", "protocol-backend")
+        return AnswerVerdict("failed", f"pods in {report.cluster} cannot resolve {host}", "protocol-backend")
     tried = {address: state for (of, on, address), state in probe_log.tcp.items() if (of, on) == (host, port)}
     if "open" not in tried.values():
         problem = next(
             (_WORDS[state] for state in tried.values() if state != "open"), "the pod did not report a result"
         )
-        if look.policies:
-            evidence = (f"NetworkPolicies in that namespace restrict pod traffic: {', '.join(look.policies)}",)
+        if report.policies:
+            evidence = (f"NetworkPolicies in that namespace restrict pod traffic: {', '.join(report.policies)}",)
             return AnswerVerdict(
                 "warning", f"a pod cannot reach {service_and_port}: {problem}", "protocol-backend", evidence
             )
@@ -118,17 +120,17 @@ def _read_answers(look: PodReport, endpoint: Endpoint, probes: PodProbes) -> Ans
                 "failed", f"{service_and_port} accepts connections, but {problem_text}", "protocol-tls"
             )
         return AnswerVerdict(
-            "ok", f"{service_and_port} responds to pods in {look.cluster}{' over TLS' if certificates else ''}"
+            "ok", f"{service_and_port} responds to pods in {report.cluster}{' over TLS' if certificates else ''}"
         )
     answers = probe_log.answers(host, port)
     probe = probes.get(endpoint.probe)
     if probe is None or (answers and all(answer == NO_PROGRAM for answer in answers)):
-        return AnswerVerdict("ok", f"{service_and_port} accepts connections from pods in {look.cluster}")
+        return AnswerVerdict("ok", f"{service_and_port} accepts connections from pods in {report.cluster}")
     answer = next((candidate for candidate in answers if candidate not in (NO_ANSWER, NO_PROGRAM)), "")
     if not answer:
         return AnswerVerdict(
             "failed", f"{service_and_port} accepts connections, but does not respond", "protocol-answer"
         )
     return probe.judge(service_and_port, answer) or AnswerVerdict(
-        "ok", f"{service_and_port} responds to pods in {look.cluster}", None, (answer[:100],)
+        "ok", f"{service_and_port} responds to pods in {report.cluster}", None, (answer[:100],)
     )

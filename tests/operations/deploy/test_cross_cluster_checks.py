@@ -261,13 +261,13 @@ def probe_log(word: str = "open", peers: int = 1) -> ProbeLog:
 async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     world: Any,
     monkeypatch: pytest.MonkeyPatch,
-    sights: list[ProbeLog],
+    reports: list[ProbeLog],
     retry: float,
     at: list[float],
     codes: set[str | None],
 ) -> None:
     """`check --wait`, and the end of a deployment: a resolver may remember a "no", a node may look for its peers."""
-    loop, left, looked = asyncio.get_running_loop(), list(sights), []
+    loop, left, looked = asyncio.get_running_loop(), list(reports), []
 
     async def looks(access: ConnectedCluster, *_: Any, patience: float) -> PodReport:
         looked.append(loop.time())

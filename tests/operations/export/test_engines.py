@@ -159,7 +159,7 @@ def test_order(name: str) -> None:
         assert flux[step.cluster, str(step.namespace), step.release].get("suspend", False) is waits
 
 
-class Hands:
+class ReadmeFollower:
     """Who follows README.md to the letter: what stands under "Held back", and no sooner."""
 
     def __init__(self, readme: str) -> None:
@@ -201,8 +201,8 @@ def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None
         for p, d in objects(files)
         if d["kind"] == "HelmRelease"
     }
-    hands = Hands(files["README.md"])
-    assert set(hands.held) == {key for key, spec in releases.items() if spec.get("suspend")}
+    follower = ReadmeFollower(files["README.md"])
+    assert set(follower.held) == {key for key, spec in releases.items() if spec.get("suspend")}
     before = {release_folder(step): {release_folder(other) for other in work.before(step)} for step in work.releases}
     ready: set[str] = set()
     while len(ready) < len(releases):
@@ -211,7 +211,7 @@ def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None
             key
             for key, spec in releases.items()
             if key not in ready
-            and (not spec.get("suspend") or hands.may(key, ready, scripts))
+            and (not spec.get("suspend") or follower.may(key, ready, scripts))
             and all(f"{key.split('/')[0]}/{n['namespace']}/{n['name']}" in ready for n in spec.get("dependsOn", []))
         }
         assert now, f"nothing can go on any more after {sorted(ready)}"
@@ -226,19 +226,19 @@ def test_argocd_installs_nothing_before_what_it_needs(name: str) -> None:
     plan = build(network)
     work = Work(network, plan)
     files = render_texts(network, plan, ExportTarget("argocd"))
-    hands = Hands(files["README.md"])
+    follower = ReadmeFollower(files["README.md"])
     waves: dict[int, list[str]] = {}
     for path, document in objects(files):
         chart = document.get("spec", {}).get("source", {}).get("path", "")
         if path.startswith("apps/") and chart.startswith("charts/"):
             key = chart.removeprefix("charts/")
-            assert ("automated" in document["spec"]["syncPolicy"]) == (key not in hands.held)
+            assert ("automated" in document["spec"]["syncPolicy"]) == (key not in follower.held)
             waves.setdefault(int(document["metadata"]["annotations"][argocd.WAVE]), []).append(key)
     before = {release_folder(step): {release_folder(other) for other in work.before(step)} for step in work.releases}
     ready: set[str] = set()
     for _, keys in sorted(waves.items()):
         scripts = scripts_that_work(work, ready)
-        assert [key for key in keys if key in hands.held and not hands.may(key, ready, scripts)] == []
+        assert [key for key in keys if key in follower.held and not follower.may(key, ready, scripts)] == []
         assert [(key, other) for key in keys for other in before[key] if other not in ready] == []
         ready |= set(keys)
     assert len(ready) == len(work.releases)

@@ -49,11 +49,11 @@ def well() -> ProbeLog:
     )
 
 
-def matrix(east: ProbeLog, west: ProbeLog, *, dead: str = "", **look: object) -> dict[str, CheckResult]:
+def matrix(east: ProbeLog, west: ProbeLog, *, dead: str = "", **fields: object) -> dict[str, CheckResult]:
     known = results_by_cluster([r for c in ADDRESS for r in here(c, dead=c == dead)])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    looks = [PodReport("east", east, context="kind-east", namespace="n", **look), PodReport("west", west)]  # type: ignore[arg-type]
-    return {r.target: r for r in judge(looks, asked, known) if r.id == "cluster-path"}
+    reports = [PodReport("east", east, context="kind-east", namespace="n", **fields), PodReport("west", west)]  # type: ignore[arg-type]
+    return {r.target: r for r in judge(reports, asked, known) if r.id == "cluster-path"}
 
 
 def with_tcp(word: str, *clusters: str) -> ProbeLog:
@@ -175,8 +175,8 @@ def test_closed_port_is_reported_once():
 def test_without_a_pod_its_row_is_skipped_and_says_why():
     known = results_by_cluster([r for c in ADDRESS for r in here(c)])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    looks = [PodReport("east", None, skipped="pods are not allowed: exceeded quota"), PodReport("west", well())]
-    results = judge(looks, asked, known)
+    reports = [PodReport("east", None, skipped="pods are not allowed: exceeded quota"), PodReport("west", well())]
+    results = judge(reports, asked, known)
     skipped = [r for r in results if r.status == "skipped"]
     assert {(r.id, r.target) for r in skipped} == {
         ("cluster-pod", "a pod"),

@@ -26,7 +26,7 @@ CA = replace(NODE, id="ca", port=7054, protocol="tls", probe="fabric-ca", servic
 ETH = '[{{"jsonrpc":"2.0","id":1,"result":"{height}"}},{{"jsonrpc":"2.0","id":2,"result":"{peers}"}}]'
 
 
-def look(
+def make_report(
     endpoint: Endpoint, *, word: str = "open", answer: str = "-", shown: str | None = "ab", **more: object
 ) -> PodReport:
     at = (endpoint.host, endpoint.port, ADDRESS)
@@ -51,7 +51,7 @@ CASES = {
 @pytest.mark.parametrize("case", CASES)
 def test_what_a_component_answers_is_judged(case: str) -> None:
     endpoint, seen, status, words = CASES[case]
-    (result,) = services.judge(look(endpoint, **seen), [endpoint], {**pod_probes(others=3), **POD_PROBES})  # type: ignore[arg-type]
+    (result,) = services.judge(make_report(endpoint, **seen), [endpoint], {**pod_probes(others=3), **POD_PROBES})  # type: ignore[arg-type]
     assert (result.status, result.vantage) == (status, "east")
     assert words in result.summary
     assert bool(result.remedy and result.command) == (status != "ok")

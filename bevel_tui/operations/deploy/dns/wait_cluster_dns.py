@@ -88,20 +88,22 @@ async def _run_query(ctx: RunContext, step: ReleaseStep) -> PodReport:
     return await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
 
 
-def _record_resolved(ctx: RunContext, look: PodReport) -> None:
-    if look.probe_log is not None:
-        ctx.dns.resolved_names[look.cluster] |= {name for name, addresses in look.probe_log.names.items() if addresses}
+def _record_resolved(ctx: RunContext, report: PodReport) -> None:
+    if report.probe_log is not None:
+        ctx.dns.resolved_names[report.cluster] |= {
+            name for name, addresses in report.probe_log.names.items() if addresses
+        }
 
 
 async def _query_names(ctx: RunContext, step: ReleaseStep) -> bool:
     """Query the names, and return False if no pod can run the query."""
-    look = await _run_query(ctx, step)
-    _record_resolved(ctx, look)
-    if look.probe_log is None:
+    report = await _run_query(ctx, step)
+    _record_resolved(ctx, report)
+    if report.probe_log is None:
         ctx.dns.silent_clusters.add(step.cluster)
-        text = f"bevel-tui could not check whether pods in cluster {step.cluster} can resolve the names of their peers: {look.skipped}."
+        text = f"bevel-tui could not check whether pods in cluster {step.cluster} can resolve the names of their peers: {report.skipped}."
         ctx.emit(Notice(cluster=step.cluster, step=step.id, text=text))
-    return look.probe_log is not None
+    return report.probe_log is not None
 
 
 def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: bool) -> None:

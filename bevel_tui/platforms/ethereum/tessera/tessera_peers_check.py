@@ -50,11 +50,11 @@ def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     return [HostQuestion(host, (("managers", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
-def managers(look: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
+def managers(report: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
     """The managers that answered a pod in their own cluster."""
     answering_managers = []
     for endpoint in with_health(endpoints):
-        for answer in _read_answers(look, endpoint):
+        for answer in _read_answers(report, endpoint):
             match = _ANSWER.fullmatch(answer)
             if match and match["own"]:
                 answering_managers.append(Manager(endpoint, _split_keys(match["own"]), _split_keys(match["known"])))
@@ -62,30 +62,35 @@ def managers(look: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
     return answering_managers
 
 
-def judge(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+def judge(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
     """One result for each manager that did not answer. `compare` reports the others."""
-    answered = {manager.endpoint.id for manager in managers(look, endpoints)}
+    answered = {manager.endpoint.id for manager in managers(report, endpoints)}
     return [
-        _report_silent_manager(look, endpoint) for endpoint in with_health(endpoints) if endpoint.id not in answered
+        _report_silent_manager(report, endpoint) for endpoint in with_health(endpoints) if endpoint.id not in answered
     ]
 
 
-def may_heal(look: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Whether a manager does not answer yet, or knows fewer than the network's `others`. Managers exchange their
     addresses every few seconds."""
-    answering_managers = managers(look, endpoints)
+    answering_managers = managers(report, endpoints)
     waits = len(answering_managers) < len(with_health(endpoints)) or any(
         len(manager.known | manager.keys) <= others for manager in answering_managers
     )
-    return look.probe_log is not None and waits
+    return report.probe_log is not None and waits
 
 
 def compare(
-    looks: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]], only: str, here: Iterable[CheckResult] = ()
+    reports: Iterable[PodReport],
+    endpoints: Mapping[str, Sequence[Endpoint]],
+    only: str,
+    here: Iterable[CheckResult] = (),
 ) -> list[CheckResult]:
     """One result for each manager in cluster `only` that does not know another one, or else one result for all of
     them. Empty if none answered, or if there is no other."""
-    answering_managers = [manager for look in looks for manager in managers(look, endpoints.get(look.cluster, ()))]
+    answering_managers = [
+        manager for report in reports for manager in managers(report, endpoints.get(report.cluster, ()))
+    ]
     cluster_managers = [manager for manager in answering_managers if manager.endpoint.cluster == only]
     if not cluster_managers or len(answering_managers) < 2:
         return []
@@ -149,36 +154,36 @@ def _report_unknown_managers(
     )
 
 
-def _report_silent_manager(look: PodReport, endpoint: Endpoint) -> CheckResult:
+def _report_silent_manager(report: PodReport, endpoint: Endpoint) -> CheckResult:
     host, port = health_address(endpoint)
-    if look.probe_log is None or NO_PROGRAM in _read_answers(look, endpoint):
-        reason = look.skipped if look.probe_log is None else "the probe image does not include curl"
+    if report.probe_log is None or NO_PROGRAM in _read_answers(report, endpoint):
+        reason = report.skipped if report.probe_log is None else "the probe image does not include curl"
         return CheckResult(
             id=MANAGERS,
             cluster=endpoint.cluster,
             target=endpoint.url,
             status="skipped",
             summary=f"not checked: {reason}",
-            vantage=look.cluster,
+            vantage=report.cluster,
         )
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
     return CheckResult(
         id=MANAGERS,
         cluster=endpoint.cluster,
         target=endpoint.url,
-        status="warning" if look.policies else "failed",
+        status="warning" if report.policies else "failed",
         summary="the transaction manager is not responding: its node can neither send nor read private transactions",
         code="ledger-silent-manager",
         remedy="Check whether its pod is running, and read the logs of both containers. Its keys and transactions are on volumes, so "
         "the pod can be deleted.",
-        evidence=(f"asked: http://{host}:{port}/keys", *(f"NetworkPolicy: {name}" for name in look.policies)),
-        vantage=look.cluster,
-        command=f"{kubectl(look.context, namespace)} get pods,endpointslices -l app.kubernetes.io/part-of={name}",
+        evidence=(f"asked: http://{host}:{port}/keys", *(f"NetworkPolicy: {name}" for name in report.policies)),
+        vantage=report.cluster,
+        command=f"{kubectl(report.context, namespace)} get pods,endpointslices -l app.kubernetes.io/part-of={name}",
     )
 
 
-def _read_answers(look: PodReport, endpoint: Endpoint) -> list[str]:
-    return [] if look.probe_log is None else look.probe_log.answers(*health_address(endpoint))
+def _read_answers(report: PodReport, endpoint: Endpoint) -> list[str]:
+    return [] if report.probe_log is None else report.probe_log.answers(*health_address(endpoint))
 
 
 def _split_keys(text: str) -> frozenset[str]:
