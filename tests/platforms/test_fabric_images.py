@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.fabric import images
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.sandbox.ledgers.fabric.refusals import find_refusal
+from bevel_tui.sandbox.ledgers.fabric.programs import find_refusal
 from tests.platforms.networks import CHAINCODES, VAULT, fabric
 
 FOUNDER = "east/supplychain-net"

@@ -46,7 +46,10 @@ def make_report(cluster: str, **known: tuple[str, ...] | None) -> PodReport:
 
 
 def test_managers_that_know_all_others_are_well() -> None:
-    reports = [make_report("east", supplychain=("carrier", "store")), make_report("west", carrier=("supplychain", "store"), store=("carrier", "supplychain"))]  # fmt: skip
+    reports = [
+        make_report("east", supplychain=("carrier", "store")),
+        make_report("west", carrier=("supplychain", "store"), store=("carrier", "supplychain")),
+    ]
     (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "west")
     assert (found.status, found.summary) == (
         "ok",

@@ -7,13 +7,19 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
+from bevel_tui.platforms.common.container_changes import (
+    BEVEL_ALPINE,
+    TOOLS_IMAGE,
+    WITH_TOOLS,
+    ContainerChange,
+    upgrade_containers,
+)
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, namespace_of
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.substrate import names
-from bevel_tui.platforms.substrate.containers import supply_programs
-from bevel_tui.platforms.substrate.expected_objects import INIT, manifests
+from bevel_tui.platforms.substrate.expected_objects import IMAGE, INIT, MOUNTED_KEYS, manifests
 from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.substrate.patches import table
 from bevel_tui.platforms.substrate.settings import Substrate
@@ -72,7 +78,7 @@ class Parts:
                 step, token_for=(INIT,) if release.role == "ipfs" and self.network.vault is not None else ()
             )
         step = release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart])
-        return supply_programs(self.network, step) if self.network.has_current_defaults else step
+        return _supply_programs(self.network, step) if self.network.has_current_defaults else step
 
     def handoff(self, what: str, giver: Organization, taker: Organization, **more: Any) -> HandoffStep:
         return HandoffStep(
@@ -130,3 +136,21 @@ class Parts:
             exposed=exposed,
             health=None if rpc is None else f"{rpc}.{namespace}:{names.RPC_PORT}",
         )
+
+
+def _supply_programs(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Return a finished step whose containers get their programs from `TOOLS_IMAGE`.
+
+    Bevel's scripts install them at every start, from a Debian release that is no longer supported. Only Vault's own
+    program is still downloaded.
+    """
+    patches = table.WITH_CONTAINERS[step.chart]
+    if step.chart == "dscp-ipfs-node":
+        return upgrade_containers(step, {INIT: ContainerChange(image=TOOLS_IMAGE)}, patches)
+    programs = ["jq", "curl"]
+    if MOUNTED_KEYS not in step.patches:
+        programs.append("kubectl")
+    if step.chart == "substrate-genesis" and network.vault is not None:
+        programs.append("unzip")
+    changes = {IMAGE: ContainerChange(programs=tuple(programs)), BEVEL_ALPINE: WITH_TOOLS}
+    return upgrade_containers(step, changes, patches)

@@ -20,7 +20,7 @@ BESU = replace(NODE, id="east/besu/p2p", health=None)
 HOST = "node-0.oem-subs.svc.cluster.local"
 
 
-def look(*answers: str) -> PodReport:
+def make_report(*answers: str) -> PodReport:
     told = {(HOST, 9933, f"10.0.0.{n}"): answer for n, answer in enumerate(answers)}
     return PodReport("east", ProbeLog(complete=True, health=told), context="kind-east", namespace="oem-subs")
 
@@ -31,7 +31,7 @@ def says(peers: int, syncing: str = "false") -> str:
 
 def test_only_nodes_that_no_gateway_shows_are_asked() -> None:
     assert health.questions([BESU, NODE]) == [HostQuestion(HOST, (("health", 9933),))]
-    assert health.judge(look(), [BESU], 3) == []
+    assert health.judge(make_report(), [BESU], 3) == []
 
 
 @pytest.mark.parametrize(
@@ -56,7 +56,7 @@ def test_only_nodes_that_no_gateway_shows_are_asked() -> None:
 def test_every_answer_is_judged(
     answers: tuple[str, ...], others: int, status: str, code: str | None, words: str
 ) -> None:
-    seen = look(*answers)
+    seen = make_report(*answers)
     (found,) = health.judge(seen, [NODE], others)
     assert (found.id, found.category, found.cluster, found.vantage) == ("ledger-health", "ledger", "east", "east")
     assert (found.status, found.code) == (status, code)
@@ -97,8 +97,8 @@ def finalized(cluster: str, number: int, age: int, first: str = "0xaa") -> PodRe
 def test_finalized_blocks_are_compared_with_other_clusters(
     others: list[PodReport], status: str, code: str | None, words: str
 ) -> None:
-    looks = [finalized("east", 40, 12), *others]
-    (found,) = health.compare(looks, {look.cluster: [NODE] for look in looks}, "east")
+    reports = [finalized("east", 40, 12), *others]
+    (found,) = health.compare(reports, {report.cluster: [NODE] for report in reports}, "east")
     assert (found.status, found.code) == (status, code)
     assert words in found.summary
 

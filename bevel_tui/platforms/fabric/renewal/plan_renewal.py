@@ -6,7 +6,9 @@ An orderer's public key identifies it as a consenter, so with the same key it ke
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode
+from collections.abc import Mapping
+
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, Identities, RenewedNode
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.fabric.exposure.password_names import ca_admin_name
 from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, releases
@@ -15,7 +17,6 @@ from bevel_tui.platforms.fabric.renewal.renewal_channels import changeable_chann
 from bevel_tui.platforms.fabric.renewal.renewal_channels import job as ledger_job
 from bevel_tui.platforms.fabric.renewal.renewal_channels import read as read_ledger
 from bevel_tui.platforms.fabric.renewal.renewal_job import CONTAINER, job, lasts, read
-from bevel_tui.platforms.fabric.renewal.renewal_vault import entries as vault_entries
 from bevel_tui.platforms.fabric.renewal.revocation_job import build_revocation_job
 from bevel_tui.platforms.fabric.renewal.users import list_users, locate_password, name_user, read_attributes
 from bevel_tui.records.network import Network, Organization
@@ -58,6 +59,15 @@ STATES = {
     "no-channels": "it has not joined a channel, or does not list its channels",
     "no-consenter": "it is not an active consenter in all its channels",
 }
+#: key in a Secret -> key in Vault, if they differ (fabric-catools/templates/configmap.yaml)
+_VAULT_KEYS = {
+    "cacrt": "ca_crt",
+    "servercrt": "server_crt",
+    "clientcrt": "client_crt",
+    "clientkey": "client_key",
+    "tls.crt": "rootca_pem",
+}
+_VAULT_FOLDERS = {"administrator": "users", "user": "users", "orderer": "orderers", "peer": "peers"}
 
 
 def stands_in_ledger(organization: Organization) -> bool:
@@ -85,3 +95,14 @@ def node(network: Network, one: EnrolledIdentity, namespace: str, fingerprint: s
     """The expected state of a node. Orderers report their channels only in networks without a system channel."""
     asks = one.role == "orderer" and not has_system_channel(network)
     return RenewedNode(one.name, f"{one.name}.{namespace}", _PORTS[one.role], fingerprint, asks)
+
+
+def vault_entries(known: Identities, changes: Mapping[str, Mapping[str, bytes]]) -> dict[str, dict[str, bytes]]:
+    """The entries in Vault that change with the certificates (PEM) in Secrets, by path below the organization's
+    prefix."""
+    roles = {certificate.secret: identity.role for identity in known.all for certificate in identity.held}
+    entries: dict[str, dict[str, bytes]] = {}
+    for secret, data in changes.items():
+        path = "ca" if secret == CA_SECRET else f"{_VAULT_FOLDERS[roles[secret]]}/{secret}"
+        entries[path] = {_VAULT_KEYS.get(key, key): pem for key, pem in data.items()}
+    return entries
