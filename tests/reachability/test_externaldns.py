@@ -52,7 +52,19 @@ def found(*args: str, **more: Any) -> ExternalDnsFacts:
     return replace(WELL, controllers=find_controllers([deployment(*args, **more)]))
 
 
+def below_zone(*args: str) -> ExternalDnsFacts:
+    """The filter is the cluster's domain, which has no hosted zone of its own."""
+    facts = found(*ARGS[:3], "--domain-filter=east.example.com", *args)
+    return replace(facts, zone="example.com", registry={}, exists=False)
+
+
 CASES = [
+    (below_zone("--provider=aws"), "external-dns-domain-filter", "warning"),
+    (below_zone("--provider=google"), "external-dns-domain-filter", "warning"),
+    (below_zone("--provider=aws", "--aws-zone-match-parent"), None, "ok"),
+    (below_zone("--provider=aws", "--domain-filter=example.com"), None, "ok"),
+    (below_zone("--provider=rfc2136", "--rfc2136-tsig-axfr"), None, "ok"),
+    (replace(below_zone("--provider=aws"), zone="east.example.com"), None, "ok"),
     (WELL, None, "ok"),
     (replace(WELL, may_list=None), None, "ok"),
     (replace(WELL, registry={}, exists=False), None, "ok"),

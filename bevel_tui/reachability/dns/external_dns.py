@@ -28,6 +28,8 @@ CHECK = "external-dns"
 
 #: providers that accept an asterisk only as a whole label (kubernetes-sigs/external-dns, issues 2922 and 3028)
 _STRICT = frozenset({"azure", "azure-dns", "azure-private-dns", "pdns"})
+#: providers that apply the domain filters to the names of hosted zones, and not only to records
+_FILTER_ZONES = frozenset({"aws", "azure", "azure-dns", "azure-private-dns", "google", "cloudflare"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +109,14 @@ class ExternalDnsController:
         filters, without = self._domains("domain-filter"), self._domains("exclude-domains")
         inside = not filters or any(f".{domain}".endswith(f".{domain_filter}") for domain_filter in filters)
         return inside and not any(f".{domain}".endswith(f".{excluded_domain}") for excluded_domain in without)
+
+    def overlooks_zone(self, zone: str) -> bool:
+        """Whether its domain filters exclude a hosted zone. It then skips the zone's records, and logs no error."""
+        selects_otherwise = self.flag("aws-zone-match-parent") or any(
+            map(self.option, ("zone-id-filter", "zone-name-filter", "regex-domain-filter"))
+        )
+        filters_zones = not _FILTER_ZONES.isdisjoint(self.option("provider")) and not selects_otherwise
+        return filters_zones and not self.looks_after(zone)
 
     def _domains(self, name: str) -> list[str]:
         return [domain.strip(".") for text in self.option(name) for domain in text.split(",") if domain.strip(".")]
@@ -223,7 +233,7 @@ class ExternalDnsFacts:
     - `others`: owner ids of other clusters' controllers -> cluster.
     - `error`: the current error in the controller's log; empty if the record is correct.
     - `answered`: the authoritative servers could be asked. `missing_secret`: a Secret of the controller that does not exist.
-    - `is_private`: whether the records belong into a private zone.
+    - `is_private`: whether the records belong into a private zone. `zone`: the domain's zone, if it is known.
     """
 
     domain: str
@@ -240,6 +250,7 @@ class ExternalDnsFacts:
     missing_secret: str = ""
     context: str = "CONTEXT"
     is_private: bool | None = None
+    zone: str | None = None
 
 
 def choose_controller(
@@ -304,7 +315,7 @@ def judge(facts: ExternalDnsFacts) -> CheckOutcome:
         return _failed_verdict("external-dns-source", summary, evidence, _advise_source(controller, name))
     if not controller.looks_after(facts.domain):
         return _failed_verdict("external-dns-domain-filter", f"external-dns {name} does not manage {facts.domain}", evidence,
-                   f"Add --domain-filter={facts.domain} to Deployment {name}.")  # fmt: skip
+                   f"Add --domain-filter={facts.zone or facts.domain} to Deployment {name}.")  # fmt: skip
     if not controller.ready:
         return _judge_missing_pod(facts, controller, name, evidence)
     if facts.may_list is False:
@@ -331,6 +342,14 @@ def judge(facts: ExternalDnsFacts) -> CheckOutcome:
         )
     if facts.error:
         return _judge_error(facts, controller, name, evidence)
+    if facts.zone and not facts.exists and controller.overlooks_zone(facts.zone):
+        # only a warning, because the domain can have a hosted zone that this machine does not see
+        summary = f"{facts.domain} is in the zone {facts.zone}, which the domain filters of external-dns {name} exclude"
+        remedy = (
+            f"Set dns.external_dns.zone to {facts.zone}, and deploy again. If you have installed external-dns "
+            f"yourself, add --domain-filter={facts.zone} to Deployment {name}."
+        )
+        return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-domain-filter")
     return _judge_owner(facts, controller, name, evidence)
 
 

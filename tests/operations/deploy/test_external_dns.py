@@ -401,7 +401,9 @@ async def test_check_sees_a_filter_that_leaves_the_gateway_out(edge: Any, label:
             return ()
 
         async def lookup(self, name: str) -> Any:
-            return SimpleNamespace(addresses=(), outcome="nxdomain", source="authorities")
+            return SimpleNamespace(
+                addresses=(), outcome="nxdomain", source="authorities", zone=SimpleNamespace(name=None)
+            )
 
     access = ConnectedCluster("east", "east", None, east)
     result = await check_external_dns(access, "east.example.com", gateway, cast("Any", Resolver()), {})

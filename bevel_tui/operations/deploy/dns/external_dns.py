@@ -184,6 +184,7 @@ async def check_external_dns(
         answered=lookup.outcome not in {"no-authority", "timeout"},
         missing_secret=await _find_missing_secret(access, controller) if controller and not controller.ready else "",
         context=access.context,
+        zone=lookup.zone.name if "." in (lookup.zone.name or "") else None,  # not a top-level domain
     )
     if controller is not None:
         owners.setdefault(controller.owner, (access.name, domain))
