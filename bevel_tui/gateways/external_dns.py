@@ -39,6 +39,8 @@ WILDCARD = "--txt-wildcard-replacement=wildcard"
 TRANSFER = "--rfc2136-tsig-axfr"
 #: The flag's default is 0, and no name server listens there (pkg/apis/externaldns/types.go).
 PORT = "--rfc2136-port=53"
+#: The AWS SDK sends no request without a region, although Route 53 is global. Only a pod's identity brings one along.
+_ROUTE53_REGION = "us-east-1"
 
 #: provider -> (path where the Secret is mounted, environment variable for the path of a file in it)
 _MOUNTS: dict[str, tuple[str, str | None]] = {
@@ -133,8 +135,11 @@ def _credential_values(settings: ExternalDns) -> dict[str, Any]:
         source = {"secretKeyRef": {"name": settings.credentials, "key": key}}
         return {"env": [{"name": _VARIABLES[settings.provider], "valueFrom": source}]}
     path, variable = _MOUNTS[settings.provider]
+    environment = [{"name": variable, "value": f"{path}/{key}"}] if variable else []
+    if settings.provider == "aws":
+        environment.append({"name": "AWS_DEFAULT_REGION", "value": _ROUTE53_REGION})
     return {
-        **({"env": [{"name": variable, "value": f"{path}/{key}"}]} if variable else {}),
+        **({"env": environment} if environment else {}),
         "extraVolumes": [{"name": "credentials", "secret": {"secretName": settings.credentials}}],
         "extraVolumeMounts": [{"name": "credentials", "mountPath": path, "readOnly": True}],
     }

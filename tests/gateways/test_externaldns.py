@@ -44,6 +44,11 @@ def test_credentials_are_a_reference_where_each_provider_reads_them(provider: st
     assert "env" not in release(network(provider=provider)).values
 
 
+def test_aws_credentials_come_with_a_region() -> None:
+    environment = release(network(credentials="dns-credentials")).values["env"]
+    assert {"name": "AWS_DEFAULT_REGION", "value": "us-east-1"} in environment
+
+
 def test_what_is_installed_passes_the_check() -> None:
     step = release(network(zone="example.com", args=["--aws-zone-type=public"]))
     deployment = {**manifests(step)[-1], "status": {"readyReplicas": 1}}
