@@ -18,6 +18,7 @@ from bevel_tui.records.errors import ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.records.renewal import Renewal
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -107,11 +108,17 @@ async def _renew_certificates(
     as_json: bool,
 ) -> int:
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.renewal import line
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.views.renewal import list_next_steps
+    from bevel_tui.views.renewal import describe_renewal, list_next_steps
 
     printer = results(colour=color)
+
+    def print_renewal(renewal: Renewal) -> None:
+        if as_json:
+            printer.raw(renewal.model_dump_json())
+        else:
+            printer.line(*describe_renewal(renewal))
+
     record = platform(network.platform.type)
     if record.certificates() is None and not new_keys:
         if not as_json:
@@ -121,7 +128,7 @@ async def _renew_certificates(
     work = [renewal for renewal in due if renewal.state == "due"]
     if dry_run or not work:
         for renewal in due:
-            line(printer, renewal, as_json=as_json)
+            print_renewal(renewal)
         if not due and not as_json:
             printer.line(
                 f"None of your certificates expires within {within / 86400:g} days, so there is nothing to renew."
@@ -137,7 +144,7 @@ async def _renew_certificates(
             api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
         ) as renewals:
             async for renewal in renewals:
-                line(printer, renewal, as_json=as_json)
+                print_renewal(renewal)
     if new_keys and not as_json:
         printer.line("Next, give applications the new keys (`bevel-tui connect`), and make a new backup.")
     elif not as_json:

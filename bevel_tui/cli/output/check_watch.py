@@ -6,8 +6,7 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from bevel_tui.cli.output import checks
-from bevel_tui.cli.output.choose_renderer import results as paper_of_results
+from bevel_tui.cli.output import checks, choose_renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import about, ordered
@@ -30,7 +29,7 @@ class CheckWatcher:
         printer: TextStream | None = None,
         now: Callable[[], float] = time.time,
     ) -> None:
-        self._printer = printer or paper_of_results(colour=colour)
+        self._printer = printer or choose_renderer.results(colour=colour)
         self._wide = wide
         self._now = now
         self._known: dict[Key, CheckResult] | None = None

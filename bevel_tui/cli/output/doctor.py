@@ -32,7 +32,7 @@ def _conclusion(answers: Sequence[Answer]) -> str:
     if bad:
         return f"{plural(bad, 'problem')} to fix before you deploy."
     warnings = [answer for answer in answers if answer.status == "warning"]
-    rehearsal = " To rehearse: bevel-tui deploy besu-two-clusters --sandbox"
+    rehearsal = " To rehearse: bevel-tui deploy besu-haproxy --sandbox"
     has_no_cluster = any(answer.subject == "contexts" for answer in warnings)
     if topics := [*dict.fromkeys(answer.topic for answer in warnings if answer.subject != "contexts")]:
         return f"Before you deploy, read the warnings about {join_words(topics)}.{rehearsal if has_no_cluster else ''}"
