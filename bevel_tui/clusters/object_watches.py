@@ -178,8 +178,8 @@ class Watcher:
         """Return the objects of several caches in the format that diagnosis reads."""
         objects: dict[str, tuple[dict[str, Any], ...]] = {}
         for object_cache in object_caches:
-            for kind, board_objects in object_cache.objects().items():
-                objects[kind] = objects.get(kind, ()) + board_objects
+            for kind, cached_objects in object_cache.objects().items():
+                objects[kind] = objects.get(kind, ()) + cached_objects
         return ClusterSnapshot(cluster, self._clocks.setdefault(cluster, ServerClock()).now(), objects, dict(logs))
 
     async def close(self) -> None:

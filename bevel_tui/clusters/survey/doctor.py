@@ -122,7 +122,7 @@ def check_kubeconfigs(explicit: str | None, environ: Mapping[str, str]) -> Itera
             status="warning",
             summary="no context was found",
             remedy="Specify a kubeconfig with --kubeconfig or $KUBECONFIG, or try simulated clusters: "
-            "bevel-tui deploy --preset besu-two-clusters --sandbox",
+            "bevel-tui deploy --preset besu-haproxy --sandbox",
         )
         return
     for file in kubeconfig.files:

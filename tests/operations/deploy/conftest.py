@@ -565,13 +565,13 @@ class MemoryReach:
         self.delay = 0.0
         self.failing: set[str] = set()
         #: clusters whose pods have looked; (from, to) that do not get through
-        self.looks: list[str] = []
+        self.probed_clusters: list[str] = []
         self.barred: set[tuple[str, str]] = set()
         self.transactions_sent = 0
         #: seconds for which failed checks of endpoints are repeated, by call
         self.retries: list[float] = []
         #: called when a pod begins to look, which takes a while then
-        self.before_look: Callable[[], object] | None = None
+        self.before_probe: Callable[[], object] | None = None
         #: awaited before the nodes are asked about the whole ledger
         self.before_settled: Callable[[], Awaitable[object]] | None = None
         self.asked: list[tuple[str, tuple[str, ...]]] = []
@@ -702,9 +702,9 @@ class MemoryReach:
     async def inside(
         self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
     ) -> AsyncIterator[CheckResult]:
-        self.looks.append(access.name)
-        if self.before_look is not None:
-            self.before_look()
+        self.probed_clusters.append(access.name)
+        if self.before_probe is not None:
+            self.before_probe()
             await asyncio.sleep(120.0)
         rounds.inside.leave(step)
         await rounds.inside.wait()

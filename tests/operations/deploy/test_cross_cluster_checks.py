@@ -43,11 +43,11 @@ def paths(events: list[Any]) -> dict[str, str]:
 async def test_probe_pods_run_only_after_a_change(world: Any) -> None:
     events = await world.run()
     assert paths(events) == {"east -> east": "ok"}
-    assert world.reach.looks == ["east"]
+    assert world.reach.probed_clusters == ["east"]
     assert finished(events)["east/matrix"].outcome == "ok"
     before = world.versions()
     events = await world.run()
-    assert paths(events) == {} and world.reach.looks == ["east"]
+    assert paths(events) == {} and world.reach.probed_clusters == ["east"]
     assert finished(events)["east/matrix"].outcome == "unchanged"
     assert "to test from inside the clusters, run bevel-tui check" in finished(events)["east/matrix"].reason
     assert world.versions() == before
@@ -59,11 +59,11 @@ async def test_next_run_does_the_checks_of_an_interrupted_one(world: Any) -> Non
     stopped = Cancellation()
     later = asyncio.get_running_loop().call_later
     # somebody presses Ctrl-C while a pod looks, and all else is done
-    world.reach.before_look = lambda: later(60.0, stopped.request)
+    world.reach.before_probe = lambda: later(60.0, stopped.request)
     events = await world.run(cancel=stopped)
     assert events[-1].exit_code == 130
     assert paths(events) == {}
-    world.reach.before_look = None
+    world.reach.before_probe = None
     before = world.versions()
     events = await world.run()
     assert paths(events) == {"east -> east": "ok"}
@@ -79,10 +79,10 @@ async def test_next_run_does_the_checks_of_an_interrupted_one(world: Any) -> Non
 async def test_only_the_first_deployment_sends_a_transaction(world: Any) -> None:
     stopped = Cancellation()
     later = asyncio.get_running_loop().call_later
-    world.reach.before_look = lambda: later(60.0, stopped.request)
+    world.reach.before_probe = lambda: later(60.0, stopped.request)
     assert not [e for e in await world.run(cancel=stopped) if e.type == "check-done" and e.result.id == "ledger-works"]
     assert world.reach.transactions_sent == 1
-    world.reach.before_look = None
+    world.reach.before_probe = None
     # the stopped run was the first one, and reported no result: the next run sends a transaction again
     events = await world.run()
     assert world.reach.transactions_sent == 2
@@ -137,7 +137,7 @@ async def test_probe_pods_start_before_the_last_release_ends(world: Any) -> None
     with_join(world)
     jobs: list[dict[str, Any]] = []
     east = world.clusters["east"].objects
-    world.reach.before_look = lambda: jobs.append(east.get(("batch/v1", "Job", "alpha", "join"), {}).get("status", {}))
+    world.reach.before_probe = lambda: jobs.append(east.get(("batch/v1", "Job", "alpha", "join"), {}).get("status", {}))
     events = await world.run()
     assert events[-1].exit_code == 0
     assert jobs == [{}]
@@ -147,18 +147,18 @@ async def test_probe_pods_start_before_the_last_release_ends(world: Any) -> None
 async def test_a_failed_release_ends_early_checks_from_pods(world: Any) -> None:
     with_join(world)
     world.clusters["east"].failing.add("join")
-    world.reach.before_look = lambda: None
+    world.reach.before_probe = lambda: None
     begun = asyncio.get_running_loop().time()
     events = await world.run()
     assert finished(events)["east/matrix"].outcome == "skipped"
-    assert world.reach.looks == ["east"]
+    assert world.reach.probed_clusters == ["east"]
     assert asyncio.get_running_loop().time() - begun < 100.0
 
 
 async def test_failed_early_checks_from_pods_are_repeated(world: Any) -> None:
     with_join(world)
     world.reach.barred.add(("east", "east"))
-    world.reach.before_look = lambda: world.reach.barred.clear() if len(world.reach.looks) > 1 else None
+    world.reach.before_probe = lambda: world.reach.barred.clear() if len(world.reach.probed_clusters) > 1 else None
     assert paths(await world.run()) == {"east -> east": "ok"}
 
 
@@ -191,7 +191,7 @@ async def test_nothing_closes_a_deployment_that_has_failed(world: Any) -> None:
     world.clusters["east"].failing.add("genesis-init")
     events = await world.run()
     assert finished(events)["east/matrix"].outcome == "skipped"
-    assert world.reach.looks == []
+    assert world.reach.probed_clusters == []
 
 
 async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> None:

@@ -100,10 +100,10 @@ async def test_objects_of_a_former_installation_are_no_parts() -> None:
     told: list[Any] = []
     parts = ReleaseParts((need,), Hold(lambda: None, told.append))
     parts.remember(found("old"))
-    parts.look(found("old"))
+    parts.report_existing(found("old"))
     assert told == []
-    parts.look(found("new"))
-    parts.look(found("new"))
+    parts.report_existing(found("new"))
+    parts.report_existing(found("new"))
     assert told == [need]
 
 
@@ -111,7 +111,7 @@ async def test_a_part_has_the_data_keys_that_come_later() -> None:
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
     parts = replace(ReleaseParts((need,), Hold(lambda: None, told.append)), later={MAP: ("peers",)})
-    parts.look(lambda ref: {"metadata": {}, "data": {}})
+    parts.report_existing(lambda ref: {"metadata": {}, "data": {}})
     assert told == []
-    parts.look(lambda ref: {"metadata": {}, "data": {"peers": ""}})
+    parts.report_existing(lambda ref: {"metadata": {}, "data": {"peers": ""}})
     assert told == [need]

@@ -44,7 +44,7 @@ class ReleaseParts:
         """Report that the installation begins, or that Helm has finished."""
         self._report_needs(need for need in self.wanted if need.until == moment)
 
-    def look(self, find: Find) -> None:
+    def report_existing(self, find: Find) -> None:
         """Report the parts that exist now."""
         self._report_needs(
             need for need in self.wanted if need.until in ("made", "ready") and self._is_reached(need, find)

@@ -49,7 +49,7 @@ class ReleaseObjects:
     history: frozenset[str] = frozenset()
     _needed: dict[bool, frozenset[Workload]] = field(default_factory=dict)
     #: the namespaces of needed releases
-    _other_boards: tuple[ObjectCache, ...] = ()
+    _other_caches: tuple[ObjectCache, ...] = ()
 
     @classmethod
     def of(cls, ctx: RunContext, step: ReleaseStep) -> ReleaseObjects:
@@ -65,7 +65,7 @@ class ReleaseObjects:
         )
 
     @property
-    def cluster_board(self) -> ObjectCache:
+    def cluster_cache(self) -> ObjectCache:
         """The watched cluster-scoped objects."""
         return self.ctx.tools.watcher.object_cache(self.step.cluster, self.ctx.access(self.step).client, None)
 
@@ -82,9 +82,9 @@ class ReleaseObjects:
         needs_classes = needs_classes or any(ref.kind == "StorageClass" for ref in parts)
         await asyncio.gather(
             self.object_cache.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
-            self.cluster_board.follow((*cluster_kinds, *(("StorageClass",) if needs_classes else ()))),
+            self.cluster_cache.follow((*cluster_kinds, *(("StorageClass",) if needs_classes else ()))),
         )
-        for object_cache, needed_kinds in ((self.object_cache, kinds), (self.cluster_board, cluster_kinds)):
+        for object_cache, needed_kinds in ((self.object_cache, kinds), (self.cluster_cache, cluster_kinds)):
             for kind in needed_kinds:
                 if kind in object_cache.errors:
                     raise object_cache.errors[kind]
@@ -92,7 +92,7 @@ class ReleaseObjects:
     def check_watches(self) -> None:
         """Raise ApiError if a watch has failed, unless its objects are optional evidence."""
         needed_kinds = {ref.kind for ref in self.targets if has_readiness_rule(ref.kind)}
-        for object_cache in (self.object_cache, self.cluster_board):
+        for object_cache in (self.object_cache, self.cluster_cache):
             for kind, error in object_cache.errors.items():
                 if error.status != 403 or kind in needed_kinds:
                     raise error
@@ -104,11 +104,11 @@ class ReleaseObjects:
 
     def find(self, ref: ObjectRef) -> Object | None:
         """Return the last observed state of an object, or None."""
-        return (self.cluster_board if ref.namespace is None else self.object_cache).get(ref.kind, ref.name)
+        return (self.cluster_cache if ref.namespace is None else self.object_cache).get(ref.kind, ref.name)
 
     def take_snapshot(self) -> ClusterSnapshot:
         """Return all watched objects, and the logs of failed containers."""
-        object_caches = (self.object_cache, self.cluster_board, *self._other_boards)
+        object_caches = (self.object_cache, self.cluster_cache, *self._other_caches)
         log_lines = self.ctx.logs.lines.get(self.step.cluster, {})
         return self.ctx.tools.watcher.snapshot(self.step.cluster, object_caches, log_lines)
 
@@ -145,15 +145,15 @@ class ReleaseObjects:
 
     async def watch_needed_releases(self) -> None:
         """Watch the pods of needed releases in other namespaces, if permitted. Repeated calls have no effect."""
-        if self._other_boards:
+        if self._other_caches:
             return
         namespaces = {name for name, _, _ in self.needed_workloads(partly=True) if name} - {self.step.namespace}
         client = self.ctx.access(self.step).client
-        self._other_boards = tuple(
+        self._other_caches = tuple(
             self.ctx.tools.watcher.object_cache(self.step.cluster, client, name) for name in sorted(namespaces)
         )
         await asyncio.gather(
-            *(object_cache.follow(("Pod", "Event", "StatefulSet")) for object_cache in self._other_boards)
+            *(object_cache.follow(("Pod", "Event", "StatefulSet")) for object_cache in self._other_caches)
         )
 
     def find_missing_products(self) -> tuple[ObjectRef, ...]:

@@ -31,7 +31,7 @@ class JobReruns:
     times: int = 0
     _since: float | None = None
 
-    async def look(self, jobs: Iterable[Object | None], missing: tuple[ObjectRef, ...], now: float) -> None:
+    async def rerun_if_due(self, jobs: Iterable[Object | None], missing: tuple[ObjectRef, ...], now: float) -> None:
         """Run the Jobs again if the waiting time has passed. `jobs` are the current Jobs of the step. Raises ApiError."""
         existing_jobs = [job for job in jobs if job is not None]
         complete = bool(existing_jobs) and all(judge_readiness("Job", job).state == "ready" for job in existing_jobs)

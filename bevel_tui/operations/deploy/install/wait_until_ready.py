@@ -112,7 +112,7 @@ class ReleaseWait:
             if self.ctx.cancel.stopping.is_set():
                 return WaitResult()
             jobs = [self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job"]
-            await self.job_reruns.look(jobs, missing_products, asyncio.get_running_loop().time())
+            await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
             problem = self._find_missing_result(is_ready, missing_products)
             if problem is not None:
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=problem))
@@ -120,10 +120,10 @@ class ReleaseWait:
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
 
     async def _refresh_watches(self, began: float) -> tuple[int, int]:
-        """Check the watches, and return the stamps of the objects that the following look will see. Raises ApiError."""
+        """Check the watches, and return the stamps of the objects that the next evaluation will see. Raises ApiError."""
         if asyncio.get_running_loop().time() - began > _ELSEWHERE_AFTER:
             await self.objects.watch_needed_releases()
-        stamps = self.objects.object_cache.stamp, self.objects.cluster_board.stamp
+        stamps = self.objects.object_cache.stamp, self.objects.cluster_cache.stamp
         self.objects.check_watches()
         return stamps
 
@@ -131,7 +131,7 @@ class ReleaseWait:
         """Wait for a change or for `end_event`, but at most `_AGEING` seconds."""
         waits = [
             asyncio.ensure_future(self.objects.object_cache.changed(stamps[0], _AGEING)),
-            asyncio.ensure_future(self.objects.cluster_board.changed(stamps[1], _AGEING)),
+            asyncio.ensure_future(self.objects.cluster_cache.changed(stamps[1], _AGEING)),
             asyncio.ensure_future(end_event.wait()),
         ]
         try:
@@ -162,7 +162,7 @@ class ReleaseWait:
                 self._record_state(ref, state)
             if not is_hook and state.state != "ready":
                 is_ready = False
-        self.parts.look(self.objects.find)
+        self.parts.report_existing(self.objects.find)
         return is_ready
 
     def _is_finishing(self, job: Object | None) -> bool:

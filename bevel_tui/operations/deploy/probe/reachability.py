@@ -83,11 +83,11 @@ class LiveReach:
         """Report the state of the domain until it leads to the gateway."""
         simulated = access.simulation is not None
         resolver = self._choose_resolver(access)
-        is_single_look = patience == 0
-        self._is_deploying |= not is_single_look
+        is_single_attempt = patience == 0
+        self._is_deploying |= not is_single_attempt
         pods = (
             None
-            if is_single_look or read_address(step.domain)
+            if is_single_attempt or read_address(step.domain)
             else self._prepare_pods(access, step.hosts, addresses, in_background=True)
         )
         states = gate(
@@ -104,7 +104,7 @@ class LiveReach:
         )
         try:
             async for state in states:
-                if state.ready and not is_single_look:
+                if state.ready and not is_single_attempt:
                     yield state
                     continue
                 changes = await read_changes(resolver, self.records(step, addresses), addresses)
@@ -313,8 +313,8 @@ class LiveReach:
             if has_routes:
                 results.append(await self._between_nodes(rounds, nodes, self._checks.transaction))
             if self._checks.private_transaction is not None:
-                looks = list(rounds.looks.values())
-                private = await self._checks.private_transaction(self._network, nodes, looks, rounds.endpoints)
+                reports = list(rounds.reports.values())
+                private = await self._checks.private_transaction(self._network, nodes, reports, rounds.endpoints)
                 results += [private] if private is not None else []
         if pod_transaction is not None:
             unwanted = "" if self._network.probe.pods else "the preset disables pods for checks (probe.pods)"
@@ -401,27 +401,27 @@ class LiveReach:
         loop = asyncio.get_running_loop()
         deadline = loop.time() + retry
         while True:
-            own_look = await self._run_probe(access, everything)
-            heals = cluster_paths.may_heal(own_look, questions_by_cluster, earlier_results) or services.may_heal(
-                own_look, own_endpoints, probes
+            own_report = await self._run_probe(access, everything)
+            heals = cluster_paths.may_heal(own_report, questions_by_cluster, earlier_results) or services.may_heal(
+                own_report, own_endpoints, probes
             )
-            heals = heals or (health is not None and health.may_heal(own_look, own_endpoints, other_node_count))
+            heals = heals or (health is not None and health.may_heal(own_report, own_endpoints, other_node_count))
             if not heals or loop.time() + _AGAIN > deadline:
                 break
             await asyncio.sleep(_AGAIN)
         for result in (
-            *services.judge(own_look, own_endpoints, probes),
-            *(health.judge(own_look, own_endpoints, other_node_count) if health else ()),
+            *services.judge(own_report, own_endpoints, probes),
+            *(health.judge(own_report, own_endpoints, other_node_count) if health else ()),
         ):
             yield result
-        rounds.looks[access.name] = own_look
+        rounds.reports[access.name] = own_report
         rounds.inside.leave(step)
         await rounds.inside.wait()
         if health is not None:
-            for result in health.compare(rounds.looks.values(), rounds.endpoints, own_look.cluster, rounds.results):
+            for result in health.compare(rounds.reports.values(), rounds.endpoints, own_report.cluster, rounds.results):
                 yield result
         for result in cluster_paths.judge(
-            list(rounds.looks.values()), questions_by_cluster, earlier_results, only=own_look.cluster
+            list(rounds.reports.values()), questions_by_cluster, earlier_results, only=own_report.cluster
         ):
             yield result
 

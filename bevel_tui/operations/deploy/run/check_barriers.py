@@ -40,7 +40,7 @@ class Barrier:
 class CheckRounds:
     """Collects the results of all clusters.
 
-    `results` are the newest results from this machine, `looks` the available results from inside the clusters. `common`
+    `results` are the newest results from this machine, `reports` the available results from inside the clusters. `common`
     returns the platform's summary of a healthy ledger.
     """
 
@@ -52,7 +52,7 @@ class CheckRounds:
         self.end = Barrier(members)
         self.repeated = Barrier(members)
         self._results: dict[tuple[str, str, str], CheckResult] = {}
-        self.looks: dict[str, PodReport] = {}
+        self.reports: dict[str, PodReport] = {}
         #: results from any vantage point
         self._ledger: dict[tuple[str, str, str, str], CheckResult] = {}
         #: endpoints by cluster, with the addresses that were found
