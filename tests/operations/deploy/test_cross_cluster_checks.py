@@ -242,7 +242,7 @@ def probe_log(word: str = "open", peers: int = 1) -> ProbeLog:
 
 
 @pytest.mark.parametrize(
-    ("sights", "retry", "at", "codes"),
+    ("reports", "retry", "at", "codes"),
     [
         ([probe_log()], 60.0, [0.0], {None}),
         ([probe_log("timeout"), probe_log("timeout"), probe_log()], 60.0, [0.0, 5.0, 10.0], {None}),
