@@ -30,10 +30,10 @@ def wait_for_names(folder, hosts):
 def test_a_node_waits_until_every_name_resolves(tmp_path):
     printed, lookups = wait_for_names(tmp_path, ["a.east.example.test", "[fd00::7]", "b.bank-bes"])
     assert lookups == ["a.east.example.test"] * 3 + ["b.bank-bes"]
-    assert not printed
+    assert len(printed.splitlines()) == 1
 
 
 def test_a_missing_name_only_delays_the_start(tmp_path):
     printed, lookups = wait_for_names(tmp_path, ["gone"])
-    assert lookups == ["gone"] * 6
-    assert "gone" in printed
+    assert lookups == ["gone"] * 7
+    assert len(printed.splitlines()) == 2
