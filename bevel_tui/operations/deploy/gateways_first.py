@@ -1,7 +1,7 @@
 """First phase of a deployment whose host names contain the addresses of the gateways: only the gateways are installed.
 
 The proposal has covered the whole network before. When every gateway has an address, the network is planned again
-with its final names (`decide`).
+with its final names.
 """
 
 from __future__ import annotations

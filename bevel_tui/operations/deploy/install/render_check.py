@@ -24,7 +24,7 @@ from bevel_tui.records.steps import ClusterFact, ReleaseStep
 async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, str | None]:
     """Render one release of each chart, and return the result of `render_releases`.
 
-    Raises BevelError(CHART_RENDER) with Helm's message, and the errors of `prepare`.
+    Raises BevelError(CHART_RENDER) with Helm's message, and the errors of `ChartProvider.prepare`.
     """
     first: dict[str, ReleaseStep] = {}
     for step in proposal.plan.steps:

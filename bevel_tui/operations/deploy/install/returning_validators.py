@@ -8,8 +8,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.nodes.node_roles import list_consensus_sets
 from bevel_tui.operations.deploy.compare.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.decide.lost_objects import find_derived_objects
-from bevel_tui.operations.deploy.install import rerun_jobs_after_volume_loss, reset_raft_leader
-from bevel_tui.operations.deploy.losses import mounted_objects
+from bevel_tui.operations.deploy.install import mounted_objects, rerun_jobs_after_volume_loss, reset_raft_leader
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
