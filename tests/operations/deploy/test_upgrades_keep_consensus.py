@@ -12,6 +12,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.nodes.node_pods import judge_pod
 from bevel_tui.clusters.nodes.node_roles import find_consensus_container
 from bevel_tui.clusters.nodes.node_stops import CLIENT_RETURN
 from bevel_tui.clusters.options import RunOptions
@@ -104,6 +105,8 @@ async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch
     asked_namespaces, asked_times = [], []
 
     async def starts_late(node, pod, waited):  # a simulated peer needs no database, so it starts at once
+        if node.role != "peer":
+            return await judge_pod(node, pod, waited)
         asked_namespaces.append(pod["metadata"]["namespace"])
         asked_times.append(time.monotonic())
         return "working" if asked_namespaces.count(asked_namespaces[-1]) > 1 else "unknown"
