@@ -27,7 +27,7 @@ from bevel_tui.network.stop_rule import State
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import Object, find_condition, get_name, has_ready_condition, parse_time
+from bevel_tui.records.objects import Object, find_condition, find_owner, get_name, has_ready_condition, parse_time
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
@@ -101,15 +101,23 @@ async def _has_started(node: NodePods, pod: Object, waited: float | None) -> boo
     client, voter, endorser = node.access.client, find_consensus_container(node.chart), find_endorser(node.chart)
     if voter is not None and not await reports_consensus(client, pod, voter):
         return False
-    if endorser is None or (waited or 0.0) > START_REPORT:
+    if endorser is None or _is_companion(node, pod) or (waited or 0.0) > START_REPORT:
         return True
-    has_endorser = any(re.fullmatch(endorser.container, container["name"]) for container in pod["spec"]["containers"])
-    return not has_endorser or await reports_start(client, pod, endorser)
+    return await reports_start(client, pod, endorser)
+
+
+def _is_companion(node: NodePods, pod: Object) -> bool:
+    """Whether a pod is a database or a tool beside the pod that runs the ledger's program."""
+    program = find_consensus_container(node.chart) or find_endorser(node.chart)
+    if program is None or len(node.replicas) == 1:
+        return False
+    kind, name = find_owner(pod) or ("", "")
+    return kind != program.kind or not re.fullmatch(program.workload, name)
 
 
 async def _has_silent_program(node: NodePods, pod: Object) -> bool:
     client, network = node.access.client, node.network
-    if network is None or not isinstance(client, KubeClient):
+    if network is None or _is_companion(node, pod) or not isinstance(client, KubeClient):
         return False
     metrics = platform(network.platform.type).checks().node_metrics(network)
     if metrics is None:
