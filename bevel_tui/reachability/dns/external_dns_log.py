@@ -18,10 +18,12 @@ _LEVEL = re.compile(r'\blevel(?:=|":")(\w+)')
 _MESSAGE = re.compile(r'\bmsg(?:=|":)("(?:[^"\\]|\\.)*"|\S+)')
 #: messages at the end of a round without an error
 _SUCCESS = ("All records are already up to date", "Reconciliation succeeded")
-#: the controller's words around the provider's error; the counter would make the error of each round a new one
-_FRAME = re.compile(r"^Failed to do run once: |soft error\n| \(consecutive soft errors: \d+\)$")
+#: the controller's words around the provider's error; counter and request id would make each round's error a new one
+_FRAME = re.compile(r"^Failed to do run once: |soft error\n| \(consecutive soft errors: \d+\)$|RequestID: [\w-]*, ")
+#: ends a round of the AWS provider, whose earlier lines have the cause [provider/aws/aws.go]
+_SUMMARY = "failed to submit all changes"
 
-#: a part of an error, in lower case -> its remedy [provider/rfc2136/rfc2136.go; miekg/dns]
+#: a part of an error, in lower case -> its remedy [provider/rfc2136/rfc2136.go; miekg/dns; Route 53]
 _REMEDIES = {
     ":0: ": "Set --rfc2136-port=53 in the arguments of external-dns. The default port is 0.",
     "bad authentication": (
@@ -31,22 +33,29 @@ _REMEDIES = {
     "illegal base64": "The Secret must contain only the TSIG key, in base64 as in the name server's configuration.",
     "bad return code: refused": "Allow the TSIG key to update the zone (BIND: update-policy or allow-update).",
     "bad xfr rcode": "Allow the TSIG key to transfer the zone (BIND: allow-transfer).",
+    "but it already exists": (
+        "Route 53 has an older record that external-dns cannot replace, such as an alias. If the record belongs to "
+        "this network, delete it. external-dns then creates the new one."
+    ),
     "dial tcp": "Check the address of the DNS provider in the arguments of external-dns, and that pods can connect to it.",
 }
 
 
 def find_error(lines: Sequence[str]) -> str:
     """Return the last error of a log in one line, with secrets masked. Empty if there is none, or if a later round succeeded."""
+    error = ""
     for line in reversed(lines):
         level, message = _LEVEL.search(line), _MESSAGE.search(line)
         if level is None or message is None:
             continue
         text = _unquote(message[1])
         if level[1] in ("error", "fatal"):
-            return Redaction().text("log", " ".join(_FRAME.sub("", text).split()))[:_LENGTH]
-        if text.startswith(_SUCCESS):
+            error = Redaction().text("log", " ".join(_FRAME.sub("", text).split()))[:_LENGTH]
+            if not error.startswith(_SUMMARY):
+                break
+        elif text.startswith(_SUCCESS):
             break
-    return ""
+    return error
 
 
 def advise(error: str) -> str:
