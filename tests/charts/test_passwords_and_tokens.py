@@ -69,7 +69,9 @@ def read_preset(path: Path, *, with_everything: bool = False, exposure: str | No
         document["vault"] = {"address": "http://vault.example:8200", "token": reference}
         document["registry"] = {"server": "registry.example", "username": reference, "password": reference}
         if platform["type"] in ("besu", "quorum"):
-            platform |= {"account_password": reference, "transaction_manager": "tessera"}
+            platform["account_password"] = reference
+            if document["gateway"]["type"] != "haproxy":  # it has no routes for Tessera
+                platform["transaction_manager"] = "tessera"
         elif platform["type"] == "fabric":
             for organization in document["organizations"]:
                 organization["fabric"] |= {"ca_admin": reference, "cli": bool(organization["fabric"].get("peers"))}
