@@ -69,7 +69,7 @@ REPEATED = {
     "operations/renewal/test_next_year.py": r"\[corda.* with Vault",
     "operations/renewal/test_tls_renewal.py": "corda_nodes",
     "sandbox/test_players_corda.py": "",
-    "sandbox/test_whole.py": r"\[.*-(one-cluster|test-network)",
+    "sandbox/test_whole.py": r"\[.*-(one-cluster|test-network)|besu-two-clusters|fabric-two-two",
     "security/test_canaries.py": _OTHER_LEDGERS,
     "security/test_malformed.py": "test_presets",
     "sequences/test_irreversible_changes.py": "backup_of_another_ledger|an_address_in_a_kept|a_gateway_stays",
